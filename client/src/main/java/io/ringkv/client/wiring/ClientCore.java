@@ -209,7 +209,12 @@ public final class ClientCore {
             return;
         }
         CountDownLatch done = new CountDownLatch(1);
-        loop.execute(() -> beginClose(done));
+        try {
+            loop.execute(() -> beginClose(done));
+        } catch (RingKvException loopHasEnded) {
+            // Its owner has ended it first, and all connections with it.
+            return;
+        }
         if (loop.isCurrentThread()) {
             return;
         }
