@@ -61,20 +61,30 @@ final class ConfigurationCopy {
 
     /** Puts Ratis' file right if it is missing or damaged. To be called while the group is not open. */
     void mend() throws IOException {
-        byte[] good = read();
-        LogEntryProto copy = parse(good);
-        if (good == null || copy == null) {
-            return;
-        }
-        LogEntryProto present = null;
-        try {
-            present = parse(Files.readAllBytes(original));
-        } catch (NoSuchFileException e) {
-            LOG.warn("event=configuration-missing file={}", original);
-        }
-        if (present == null || !isPlausible(present, copy)) {
+        LogEntryProto copy = replacement();
+        if (copy != null) {
             LOG.error("event=configuration-mended file={} index={}", original, copy.getIndex());
-            DurableFiles.replace(original, good);
+            DurableFiles.replace(original, copy.toByteArray());
+        }
+    }
+
+    /** What Ratis' file says, or will say once it is mended. Changes nothing. */
+    LoggedConfiguration noted() throws IOException {
+        LogEntryProto copy = replacement();
+        return copy == null ? LoggedConfiguration.noted(original) : new LoggedConfiguration(copy);
+    }
+
+    /** The copy, if it is sound and Ratis' file is not; else null. */
+    private @Nullable LogEntryProto replacement() throws IOException {
+        LogEntryProto copy = parse(read());
+        if (copy == null) {
+            return null;
+        }
+        try {
+            LogEntryProto present = parse(Files.readAllBytes(original));
+            return present != null && isPlausible(present, copy) ? null : copy;
+        } catch (NoSuchFileException e) {
+            return copy;
         }
     }
 

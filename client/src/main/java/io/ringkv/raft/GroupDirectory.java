@@ -310,11 +310,11 @@ public final class GroupDirectory {
 
     /** The configuration that Ratis noted last, when it was applied; NONE if there is no such note. */
     LogPosition notedConfiguration() throws IOException {
-        return noted().position();
+        return LoggedConfiguration.noted(current.resolve(CONFIGURATION)).position();
     }
 
     private LoggedConfiguration noted() throws IOException {
-        return LoggedConfiguration.noted(current.resolve(CONFIGURATION));
+        return configurationCopy().noted();
     }
 
     /** Its log, to be read from one end to the other. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
@@ -56,6 +57,20 @@ class ConfigurationCopyTest {
             Files.write(original, changed);
             copy.mend();
             assertThat(original).as("bit %d", bit).hasBinaryContent(good);
+        }
+    }
+
+    /** The fear: whoever asks for the voters before the group is opened fails, so that it never comes to the mending. */
+    @Test
+    void tellsTheVotersBeforeACutFileIsMended() throws IOException {
+        byte[] good = entry(3, 70, voters(1, 2, 3));
+        copy.note(new LogPosition(3, 70), voters(1, 2, 3));
+
+        for (int length = 0; length <= good.length; length++) {
+            Files.write(original, Arrays.copyOf(good, length));
+
+            assertThat(copy.noted().position()).as("%d bytes", length).isEqualTo(new LogPosition(3, 70));
+            assertThat(copy.noted().names(3)).as("%d bytes", length).isTrue();
         }
     }
 

@@ -314,7 +314,9 @@ final class ReplicaOpener {
             // That of a member is raised when it is opened; with a raised one nobody can be let in (see RaftMetaFile).
             throw new LostReplicaException("its term and vote are not those that it answered with");
         }
-        if (log.newestConfiguration().index() < entry.absentAt() && log.newestConfigurationNames(raft().id())) {
+        if (joining
+                && log.newestConfiguration().index() < entry.absentAt()
+                && log.newestConfigurationNames(raft().id())) {
             // Ratis would take it for a voter at once (Ratis: RaftServerImpl#start).
             throw new LostReplicaException("what it was sent of the log so far is about a replica that it had before");
         }
