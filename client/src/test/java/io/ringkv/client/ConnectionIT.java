@@ -3,6 +3,8 @@ package io.ringkv.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.client.fake.FakeCluster;
 import io.ringkv.client.fake.FakeServer;
 import io.ringkv.client.fake.Reaction;
@@ -34,7 +36,11 @@ final class ConnectionIT {
     private static final ReadOptions PATIENT = ReadOptions.defaults().withTimeout(Duration.ofSeconds(30));
 
     private final FakeCluster cluster = FakeCluster.start(3, 1);
-    private final RingKvClient client = cluster.connect();
+    private final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+    private final RingKvClient client = RingKvClient.connect(ClientOptions.builder()
+            .endpoints(cluster.endpoints())
+            .meterRegistry(meters)
+            .build());
     private final BlockingRingKvClient blocking = client.blocking();
 
     @AfterEach
@@ -69,6 +75,38 @@ final class ConnectionIT {
         assertThat(blocking.get(KEY).value()).contains(VALUE);
         assertThat(blocking.put(KEY, VALUE).version()).isEqualTo(2);
         assertThat(cluster.shardOf(KEY).executedTwice()).isZero();
+    }
+
+    /** The fear: requests are used to find out whether a frozen server is back, and each waits a second for it. */
+    @Test
+    void noRequestWaitsForAServerThatIsKnownToBeSilent() {
+        blocking.put(KEY, VALUE);
+        FakeServer frozen = cluster.leaderOf(KEY);
+        ReadOptions anywhere = PATIENT.withConsistency(Consistency.STALE);
+        frozen.setSilent(true);
+        cluster.shardOf(KEY).setLeader(cluster.followerOf(KEY).id());
+        blocking.get(KEY, PATIENT);
+
+        // It is greeted although nothing is asked; reads, which go to all replicas in turn, do not wait for the
+        // outcome.
+        int greeted = frozen.streamsOpened();
+        Awaiting.until(() -> frozen.streamsOpened() > greeted);
+        double retries = retries();
+        for (int i = 0; i < 6; i++) {
+            assertThat(blocking.get(KEY, anywhere).value()).contains(VALUE);
+        }
+        assertThat(retries()).isEqualTo(retries);
+
+        frozen.resetCounts();
+        frozen.setSilent(false);
+        Awaiting.until(() -> blocking.get(KEY, anywhere).value().isPresent()
+                && !frozen.requests().isEmpty());
+    }
+
+    private double retries() {
+        return meters.find("ringkv_client_retries_total").counters().stream()
+                .mapToDouble(Counter::count)
+                .sum();
     }
 
     @Test

@@ -61,6 +61,11 @@ final class Connection implements BatchStream.Owner {
         (large ? bulkStream() : smallStream()).enqueue(attempt);
     }
 
+    /** Says hello although there is nothing to send. */
+    void greet() {
+        smallStream();
+    }
+
     private BatchStream smallStream() {
         BatchStream stream = small;
         if (stream == null) {

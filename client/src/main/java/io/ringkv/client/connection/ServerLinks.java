@@ -23,6 +23,9 @@ import org.slf4j.LoggerFactory;
  * The connections to all servers. One is made when something is to be sent to its server; one that ended is not made again
  * before a pause, during which its server is not {@linkplain #isUsable usable}.
  *
+ * <p>A server that refuses a connection costs a request next to nothing; one that is frozen or cut off costs it the whole time of
+ * silence. So a server that fell silent is greeted without any request, and is not usable until it has answered.
+ *
  * <p>All on the client's loop.
  */
 public final class ServerLinks implements Transport {
@@ -90,7 +93,7 @@ public final class ServerLinks implements Transport {
     @Override
     public boolean isUsable(ServerId server) {
         Link link = links.get(server);
-        return link != null && (link.connection != null || loop.clock().nanos() - link.retryAtNanos >= 0);
+        return link != null && !link.silent && (link.connection != null || link.isPauseOver());
     }
 
     @Override
@@ -141,11 +144,9 @@ public final class ServerLinks implements Transport {
         ticking = false;
         long now = loop.clock().nanos();
         for (Link link : List.copyOf(links.values())) {
-            if (link.connection != null) {
-                link.connection.tick(now);
-            }
+            link.tick(now);
         }
-        if (links.values().stream().anyMatch(link -> link.connection != null)) {
+        if (links.values().stream().anyMatch(link -> link.connection != null || link.silent)) {
             startTicking();
         }
     }
@@ -159,6 +160,7 @@ public final class ServerLinks implements Transport {
         private long retryAtNanos = loop.clock().nanos();
         private long openedAtNanos;
         private int failures;
+        private boolean silent;
 
         Link(ServerId server, String address) {
             this.server = server;
@@ -172,6 +174,23 @@ public final class ServerLinks implements Transport {
                 open();
             }
             return connection;
+        }
+
+        boolean isPauseOver() {
+            return loop.clock().nanos() - retryAtNanos >= 0;
+        }
+
+        void tick(long nowNanos) {
+            if (connection != null) {
+                connection.tick(nowNanos);
+                // A tick ends a connection for silence alone.
+                silent |= connection == null && !closed;
+            } else if (silent && isPauseOver()) {
+                open();
+                if (connection != null) {
+                    connection.greet();
+                }
+            }
         }
 
         private void open() {
@@ -206,6 +225,7 @@ public final class ServerLinks implements Transport {
         @Override
         public void opened(Connection opened) {
             failures = 0;
+            silent = false;
             long tookNanos = loop.clock().nanos() - openedAtNanos;
             quickestWelcomeMillis = Math.min(quickestWelcomeMillis, TimeUnit.NANOSECONDS.toMillis(tookNanos));
             metrics.opened();
@@ -231,6 +251,7 @@ public final class ServerLinks implements Transport {
         private void failed(RingKvException reason) {
             long pauseMillis = Math.min(PAUSE_LONGEST_MILLIS, PAUSE_FIRST_MILLIS << Math.min(failures, DOUBLINGS_MAX));
             failures++;
+            silent = false;
             retryAtNanos = loop.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
             metrics.lost();
             log.debug(
@@ -242,6 +263,7 @@ public final class ServerLinks implements Transport {
         }
 
         void close() {
+            silent = false;
             if (connection != null) {
                 connection.close();
             }
