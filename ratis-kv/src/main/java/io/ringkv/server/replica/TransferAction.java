@@ -56,12 +56,15 @@ final class TransferAction implements InstructionAction {
     }
 
     private boolean settle(Order order, long target, @Nullable Throwable failure) {
-        LOG.info(
-                "event=leadership-transferred shard={} target={} failure=\"{}\"",
-                order.message().getShard(),
-                new ServerId(target),
-                failure == null ? "" : failure.getMessage());
-        if (failure != null) {
+        int shard = order.message().getShard();
+        if (failure == null) {
+            LOG.info("event=leadership-transferred shard={} target={}", shard, new ServerId(target));
+        } else {
+            LOG.warn(
+                    "event=leadership-not-transferred shard={} target={} why=\"{}\"",
+                    shard,
+                    new ServerId(target),
+                    failure.getMessage());
             failures.note(order.group(), "TRANSFER_LEADER did not succeed: " + failure.getMessage());
         }
         return failure == null;

@@ -94,7 +94,7 @@ final class LeaderDuties {
         this.detector = watch.detector();
         this.firstLeaders = new FirstLeaders(settings);
         this.catchUp = new CatchUp(settings.liveness().suspectMillis());
-        this.sightings = new ShardSightings(fleet, detector::isHeard);
+        this.sightings = new ShardSightings(fleet, detector::isHeard, this::isWell);
         this.divergenceDesk = new DivergenceDesk(fleet, state, this::isWell);
         this.operationDesk =
                 new OperationDesk(sightings, divergenceDesk::isContested, settings.operations(), state, proposals);

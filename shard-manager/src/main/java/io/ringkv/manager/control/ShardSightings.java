@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -31,11 +32,16 @@ final class ShardSightings {
 
     private final Fleet fleet;
     private final Predicate<ServerId> isHeard;
+    private final BiPredicate<ServerId, ManagedShard> isFitToLead;
 
-    /** @param isHeard whether a server is heard */
-    ShardSightings(Fleet fleet, Predicate<ServerId> isHeard) {
+    /**
+     * @param isHeard whether a server is heard
+     * @param isFitToLead whether a voter could serve at once if it led
+     */
+    ShardSightings(Fleet fleet, Predicate<ServerId> isHeard, BiPredicate<ServerId, ManagedShard> isFitToLead) {
         this.fleet = fleet;
         this.isHeard = isHeard;
+        this.isFitToLead = isFitToLead;
     }
 
     /** What is seen of a shard for an operation on it. */
@@ -141,6 +147,7 @@ final class ShardSightings {
                 report == null ? Holding.NOTHING : holding(report.getLedgerState()),
                 report == null ? 0 : report.getLedgerReplicaEpoch(),
                 report != null && isOpen(report),
+                isFitToLead.test(server, shard),
                 report == null ? "" : report.getFailure());
     }
 

@@ -176,7 +176,10 @@ public final class OperationDriver {
             boolean isWanted = operation.order().kind() == OperationKind.TRANSFER_LEADER
                     ? voter.equals(operation.order().target())
                     : !voter.equals(operation.leaving());
-            if (isWanted && !voter.equals(leader.server()) && fitness.flawOf(leader, voter) == null) {
+            if (isWanted
+                    && !voter.equals(leader.server())
+                    && fitness.flawOf(leader, voter) == null
+                    && seen.isFitToLead(voter)) {
                 candidates.add(voter);
             }
         }

@@ -11,6 +11,7 @@ import java.util.Objects;
  * @param holding what its ledger says
  * @param ledgerEpoch highest replica epoch its ledger has
  * @param isOpen its division is starting or running
+ * @param isFitToLead it has applied what is committed, since its server last started, and that server does not stop
  * @param failure why the replica does not serve; empty if it does
  */
 public record ReplicaSighting(
@@ -20,6 +21,7 @@ public record ReplicaSighting(
         Holding holding,
         long ledgerEpoch,
         boolean isOpen,
+        boolean isFitToLead,
         String failure) {
 
     /** None may be null. */

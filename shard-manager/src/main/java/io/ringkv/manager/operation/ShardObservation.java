@@ -27,6 +27,12 @@ public record ShardObservation(
         return seen == null ? String.valueOf(server) : seen.label();
     }
 
+    /** A new leader serves only when it has applied its whole log: to have the entries is not enough. */
+    boolean isFitToLead(ServerId server) {
+        ReplicaSighting seen = replicas.get(server);
+        return seen != null && seen.isFitToLead();
+    }
+
     boolean isGone(@Nullable ServerId server) {
         ReplicaSighting seen = server == null ? null : replicas.get(server);
         return seen != null && seen.isGone();

@@ -49,7 +49,10 @@ class CleaningDeskTest {
         apply(new OrderCleaning(shard.record().id(), stranger, voters, 1, false));
         Cleaning ordered = log.state().operations().cleanings().get(0);
         CleaningDesk desk = new CleaningDesk(
-                fleet, new ShardSightings(fleet, server -> isHeard), log.state(), (subject, command) -> {});
+                fleet,
+                new ShardSightings(fleet, server -> isHeard, (voter, of) -> true),
+                log.state(),
+                (subject, command) -> {});
 
         assertThat(desk.instructionsFor(ordered.server(), 9)).isEmpty();
 
@@ -77,7 +80,10 @@ class CleaningDeskTest {
         apply(Clusters.start(
                 OperationKind.ADD_REPLICA, 1, 0, (int) strangers.get(1).value()));
         CleaningDesk desk = new CleaningDesk(
-                fleet, new ShardSightings(fleet, server -> true), log.state(), (subject, command) -> {});
+                fleet,
+                new ShardSightings(fleet, server -> true, (voter, of) -> true),
+                log.state(),
+                (subject, command) -> {});
         leads(shard);
 
         assertThat(desk.instructionsFor(strangers.get(0), 9)).isEmpty();
@@ -107,7 +113,7 @@ class CleaningDeskTest {
         List<ClusterCommand> proposed = new ArrayList<>();
         CleaningDesk desk = new CleaningDesk(
                 fleet,
-                new ShardSightings(fleet, server -> true),
+                new ShardSightings(fleet, server -> true, (voter, of) -> true),
                 log.state(),
                 (subject, command) -> proposed.add(command));
         leads(log.state().shards().values().iterator().next());

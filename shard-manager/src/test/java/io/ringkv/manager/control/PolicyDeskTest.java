@@ -179,7 +179,7 @@ class PolicyDeskTest {
                 news -> {});
         return new PolicyDesk(
                 fleet,
-                new ShardSightings(fleet, detector::isHeard),
+                new ShardSightings(fleet, detector::isHeard, (voter, of) -> true),
                 detector,
                 SETTINGS,
                 log.state(),

@@ -50,7 +50,8 @@ class ShardSightingsTest {
     }
 
     private long lacks() {
-        LeaderSighting seen = Objects.requireNonNull(new ShardSightings(fleet, server -> true).leader(shard));
+        LeaderSighting seen =
+                Objects.requireNonNull(new ShardSightings(fleet, server -> true, (voter, of) -> true).leader(shard));
         return Objects.requireNonNull(seen.followers().get(follower)).behindEntries();
     }
 

@@ -42,6 +42,8 @@ final class ScriptedShard {
     /** Their servers live, and their replicas say that all is well, but no leader has heard them for long. */
     final Set<Long> cutOff = new TreeSet<>();
 
+    /** They have all entries and answer their leader, but have not applied them yet. */
+    final Set<Long> replaying = new TreeSet<>();
     /** Its replica fails as soon as it votes. */
     long frail;
 
@@ -204,6 +206,7 @@ final class ScriptedShard {
                             holding,
                             epochs.getOrDefault(server, 0L),
                             isOpen,
+                            isOpen && !replaying.contains(server),
                             failed.contains(server) ? "a full disk" : ""));
         }
         return new ShardObservation(observeLeader(), replicas, isContested);

@@ -1,0 +1,53 @@
+package io.ringkv.manager.operation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** The fear: a server that has just started is made leader, and the shard stands still until it has replayed its log. */
+class SuccessorTest {
+    private static final ServerId LEADER = new ServerId(2);
+    private static final ServerId RESTARTED = new ServerId(3);
+    private static final ServerId WELL = new ServerId(4);
+    private static final ShardBooks BOOKS = new ShardBooks(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
+
+    private final ScriptedShard shard = new ScriptedShard(List.of(2L, 3L, 4L));
+
+    @Test
+    void aTransferWaitsUntilItsTargetHasAppliedItsLog() {
+        OperationOrder transfer = new OperationOrder(
+                OperationKind.TRANSFER_LEADER, new ShardId(1), null, RESTARTED, "", Requester.POLICY);
+        shard.replaying.add(RESTARTED.value());
+
+        assertThat(next(transfer)).isInstanceOf(DriverAct.Wait.class);
+
+        shard.replaying.clear();
+        assertHandsOver(next(transfer), RESTARTED);
+    }
+
+    @Test
+    void aLeaderThatMustGoIsFollowedByOneThatHas() {
+        OperationOrder move = new OperationOrder(
+                OperationKind.MOVE_REPLICA, new ShardId(1), LEADER, new ServerId(5), "", Requester.POLICY);
+        shard.replaying.add(RESTARTED.value());
+
+        assertHandsOver(next(move), WELL);
+    }
+
+    private DriverAct next(OperationOrder order) {
+        return OperationDriver.next(
+                OperationCourse.begin(1, order, BOOKS), BOOKS, shard.observe(), 0, false, DriverLimits.USUAL);
+    }
+
+    private static void assertHandsOver(DriverAct act, ServerId successor) {
+        assertThat(act)
+                .isInstanceOfSatisfying(
+                        DriverAct.Instruct.class,
+                        told -> assertThat(told.instruction())
+                                .isEqualTo(new ReplicaInstruction.TransferLeader(successor)));
+    }
+}
