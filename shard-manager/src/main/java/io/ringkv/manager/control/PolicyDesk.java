@@ -129,6 +129,7 @@ final class PolicyDesk {
         }
         lookedMillis = nowMillis;
         holds.tick(nowMillis);
+        holds.releaseIf(this::isDamaged);
         noteLeaders(nowMillis);
         Map<ShardId, ServerId> lost = lostVoters();
         PlacementView view = PlacementViews.of(
@@ -209,6 +210,19 @@ final class PolicyDesk {
     private boolean isLeaderless(ShardId shard, long nowMillis) {
         Long since = leaderlessSinceMillis.get(shard);
         return since != null && nowMillis - since >= LEADERLESS_MILLIS;
+    }
+
+    /** Whether a replica is gone, or has failed for long. */
+    private boolean isDamaged(ShardId id) {
+        ManagedShard shard = state.shards().get(id);
+        return shard != null
+                && (!faults.apply(shard).failed().isEmpty()
+                        || shard.record().voters().stream().anyMatch(voter -> isGone(voter) || hasLost(voter, shard)));
+    }
+
+    private boolean isGone(ServerId server) {
+        ServerState logged = state.stateOf(server);
+        return logged == ServerState.DOWN || logged == ServerState.REMOVED;
     }
 
     private boolean isOnHold(ShardId shard, long nowMillis) {

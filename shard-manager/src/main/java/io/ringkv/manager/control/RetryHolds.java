@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -32,6 +33,9 @@ final class RetryHolds {
     private final long retryAfterMillis;
     private final Map<ShardId, Long> allUntilMillis = new TreeMap<>();
     private final Map<ShardId, Long> transfersUntilMillis = new TreeMap<>();
+    /** Whoever cancelled a move or a transfer has said nothing against a repair that was not needed then. */
+    private final Set<ShardId> untilDamaged = new TreeSet<>();
+
     private final Map<ServerId, Failures> targets = new TreeMap<>();
 
     /** Numbers of operations that have come to their target in the present attempt: before, nothing depends on it. */
@@ -69,6 +73,7 @@ final class RetryHolds {
         if (target != null && !isTransfer) {
             endedAt(target, operation, nowMillis);
         }
+        untilDamaged.remove(shard);
         switch (operation.status()) {
             case FAILED ->
                 (isTransfer ? transfersUntilMillis : allUntilMillis).put(shard, nowMillis + retryAfterMillis);
@@ -76,6 +81,9 @@ final class RetryHolds {
                 // A recovery ends what was under way, too, and then repair is urgent.
                 if (operation.undoGoal() == UndoGoal.CANCEL) {
                     allUntilMillis.put(shard, nowMillis + CANCELLED_FACTOR * retryAfterMillis);
+                    if (isTransfer || operation.order().kind() == OperationKind.MOVE_REPLICA) {
+                        untilDamaged.add(shard);
+                    }
                 }
             }
             case DONE -> {
@@ -116,6 +124,12 @@ final class RetryHolds {
     boolean isHeld(ShardId shard, OperationKind kind, long nowMillis) {
         return isHeld(shard, nowMillis)
                 || (kind == OperationKind.TRANSFER_LEADER && transfersUntilMillis.getOrDefault(shard, 0L) > nowMillis);
+    }
+
+    /** Ends the holds that are not meant for repairs, of shards that need one. */
+    void releaseIf(Predicate<ShardId> isDamaged) {
+        untilDamaged.stream().filter(isDamaged).forEach(allUntilMillis::remove);
+        untilDamaged.retainAll(allUntilMillis.keySet());
     }
 
     /** Forgets what is over. */

@@ -11,12 +11,15 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.liveness.LivenessDetector;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.operation.Cleaning;
+import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.placement.OperationLimits;
 import io.ringkv.manager.placement.ReplicaFaults;
 import io.ringkv.manager.state.Applied;
+import io.ringkv.manager.state.CancelOperation;
 import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.ConfirmCleaning;
+import io.ringkv.manager.state.DrainServer;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.MarkServer;
 import io.ringkv.manager.state.RecoverShard;
@@ -109,6 +112,28 @@ class PolicyDeskTest {
 
         isContested = false;
         look(desk);
+        assertThat(proposed).hasSize(1);
+    }
+
+    /** The fear: an operator cancels a move, a server dies, and the shard has a replica less for five minutes. */
+    @Test
+    void repairsAShardWhoseMoveWasCancelled() {
+        log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+        ShardId shard = new ShardId(1);
+        apply(new SettleLeaders(List.of(shard)));
+        PolicyDesk desk = desk();
+        apply(new DrainServer(Clusters.server(3), true));
+        apply(Clusters.start(OperationKind.MOVE_REPLICA, 1, 3, 5));
+        apply(new CancelOperation(1));
+        desk.update(log.state(), nowMillis);
+        look(desk);
+        look(desk);
+        assertThat(proposed).as("the move does not begin again").isEmpty();
+
+        apply(new MarkServer(Clusters.server(4), ServerState.ACTIVE, ServerState.DOWN));
+        desk.update(log.state(), nowMillis);
+        look(desk);
+
         assertThat(proposed).hasSize(1);
     }
 

@@ -53,6 +53,15 @@ final class RetryHoldsTest {
     }
 
     @Test
+    void aRepairThatSomebodyCancelledDoesNotBeginAgainAtOnce() {
+        holds.ended(operation(OperationKind.ADD_REPLICA, OperationStatus.CANCELLED), 0);
+
+        holds.releaseIf(shard -> true);
+
+        assertThat(holds.isHeld(SHARD, 1)).isTrue();
+    }
+
+    @Test
     void successEndsAllHolds() {
         holds.ended(operation(OperationKind.MOVE_REPLICA, OperationStatus.FAILED), 0);
         holds.ended(operation(OperationKind.TRANSFER_LEADER, OperationStatus.FAILED), 0);
