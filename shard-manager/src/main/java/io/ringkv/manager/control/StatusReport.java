@@ -9,6 +9,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.Fleet.Leader;
 import io.ringkv.manager.liveness.Liveness;
+import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.ManagedShard;
@@ -210,6 +211,16 @@ final class StatusReport {
                     .setKeys(leader.report().getKeys())
                     .setDataBytes(leader.report().getDataBytes())
                     .setRevision(leader.report().getRevision());
+            ReplicaReport report = leader.report();
+            if (report.getConfigurationCommitted() && !report.getConfigurationTransitional()) {
+                status.addAllCommittedVoters(report.getVotersList())
+                        .setConfigurationIndex(report.getConfigurationIndex());
+            }
+        }
+        Operation running = state.operations().of(shard.record().id());
+        ServerId target = running == null ? null : running.order().target();
+        if (target != null && !shard.record().voters().contains(target)) {
+            status.setJoining(replica(target, duties.fleet().replica(target, shard), false));
         }
         return status.build();
     }
@@ -222,6 +233,8 @@ final class StatusReport {
         return status.setReported(true)
                 .setLifeCycle(report.getLifeCycle())
                 .setRole(report.getRole())
+                .setTerm(report.getTerm())
+                .setLedgerState(report.getLedgerState())
                 .setAppliedIndex(report.getAppliedIndex())
                 .setCommitIndex(report.getCommitIndex())
                 .setFailure(report.getFailure())

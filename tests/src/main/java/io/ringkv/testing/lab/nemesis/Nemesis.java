@@ -216,6 +216,7 @@ public final class Nemesis implements Disturbance {
      * Undoes the fault that is being made, if there is one, and makes no more. For the end of a run, however it came, and of
      * this process: the thread that makes faults may have ended without it.
      */
+    @Override
     public void breakOff() {
         stop = true;
         try {

@@ -13,6 +13,9 @@ public interface Disturbance {
     /** Ends, and undoes what was done; returns when the cluster should be able to work again. */
     void heal();
 
+    /** Ends, and undoes what was done, without waiting for the cluster to work again. */
+    default void breakOff() {}
+
     /** Sentences on what could not be done, or undone, so far. With any, nobody can call the run good. Any thread. */
     default List<String> troubles() {
         return List.of();

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LabRun {
     private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration PATIENCE_AFTER_BREACH = Duration.ofSeconds(3);
     private static final long MEAN_CUT_MILLIS = 500;
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
     /** Why a load ended that somebody has ended. {@code scripts/faults/all} looks for it. */
@@ -184,7 +185,13 @@ public final class LabRun {
 
     private void heal() {
         try {
-            disturbance.heal();
+            if (replicas.hasSeenBreach()) {
+                // The verdict is certain; to wait for shards that may be gone would only put it off for minutes.
+                disturbance.breakOff();
+                patience = PATIENCE_AFTER_BREACH;
+            } else {
+                disturbance.heal();
+            }
         } catch (RuntimeException e) {
             doubt("The cluster did not heal: ", e.getMessage());
         }
@@ -219,6 +226,9 @@ public final class LabRun {
     private String reasonToEnd(Load load, Recorder recorder) {
         if (recorder.isFull()) {
             return plan.operationsMax() + " operations were recorded";
+        }
+        if (replicas.hasSeenBreach()) {
+            return "voters changed against the rules";
         }
         if (disturbance.isStuck()) {
             return "the cluster could not be mended";

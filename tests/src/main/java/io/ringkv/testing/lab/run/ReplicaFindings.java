@@ -7,10 +7,10 @@ import java.util.Objects;
 /**
  * Whether the replicas of each shard are equal. Immutable.
  *
- * @param verdict VIOLATED if two had different states after the same entry of their log, at any time; UNKNOWN if not all of
- *     them could be compared after the end
+ * @param verdict VIOLATED if two had different states after the same entry of their log, at any time, or voters changed
+ *     against the rules; UNKNOWN if not all of them could be compared after the end
  * @param sentence the finding in words
- * @param differences each pair that differed; the first ones if there are many
+ * @param differences each pair that differed, and each rule that was broken; the first ones if there are many
  * @param shards where and when all replicas agreed
  */
 public record ReplicaFindings(Verdict verdict, String sentence, List<String> differences, List<Agreement> shards) {

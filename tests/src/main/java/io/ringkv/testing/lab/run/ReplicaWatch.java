@@ -12,14 +12,18 @@ import io.ringkv.testing.lab.run.ReplicaFindings.Agreement;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers what replicas said of their states during a run, and compares. Two different digests at the same index of the same
- * log are a difference, even if the cluster has found and mended it before the end. Has no clock; safe for use by any thread.
+ * log are a difference, even if the cluster has found and mended it before the end. So is one between the voters and
+ * what they should be ({@link VoterWatch}). Has no clock; safe for use by any thread.
  */
 final class ReplicaWatch {
     /** Of each shard, so that a run of many hours fits into memory; the oldest are forgotten. */
@@ -31,11 +35,14 @@ final class ReplicaWatch {
     private final Map<ByteString, Log> logs = new HashMap<>();
 
     private final List<String> differences = new ArrayList<>();
+    private final Set<String> breaches = new LinkedHashSet<>();
+    private long managerTerm;
     private ClusterStatus last = ClusterStatus.getDefaultInstance();
 
     /** What was said of one log: index, then server. */
     private static final class Log {
         private final TreeMap<Long, Map<Long, Said>> digests = new TreeMap<>();
+        private final VoterWatch voters = new VoterWatch();
         private long newestIndex;
     }
 
@@ -44,12 +51,19 @@ final class ReplicaWatch {
     /** Takes over what the managers know. */
     synchronized void see(ClusterStatus status, long nowNanos) {
         last = status;
+        managerTerm = Math.max(managerTerm, status.getComplete() ? status.getManagerTerm() : 0);
         Map<Long, String> labels = new HashMap<>();
         for (ServerStatus server : status.getServersList()) {
             labels.put(server.getServer().getServerId(), server.getServer().getLabel());
         }
         for (ShardStatus shard : status.getShardsList()) {
             Log log = logOf(shard.getRecord());
+            if (status.getComplete() && status.getManagerTerm() == managerTerm && breaches.size() < DIFFERENCES_MAX) {
+                log.voters
+                        .see(shard, status.getOperationsList(), server -> name(labels, server), nowNanos)
+                        .forEach(breach ->
+                                breaches.add("shard " + shard.getRecord().getShard() + ": " + breach));
+            }
             for (ReplicaStatus replica : shard.getReplicasList()) {
                 log.newestIndex = Math.max(log.newestIndex, replica.getDigestIndex());
                 hear(shard, log, replica, replica.getDigestIndex(), replica.getDigest(), labels, nowNanos);
@@ -99,6 +113,11 @@ final class ReplicaWatch {
         return HexFormat.of().formatHex(digest.toByteArray());
     }
 
+    /** Whether voters have changed against the rules. No cluster is made to recover from that. */
+    synchronized boolean hasSeenBreach() {
+        return !breaches.isEmpty();
+    }
+
     /** The newest entry that any replica spoke of, by life of the shard. */
     synchronized Map<ByteString, Long> newestIndexes() {
         Map<ByteString, Long> indexes = new HashMap<>();
@@ -125,16 +144,22 @@ final class ReplicaWatch {
                 agreements.add(agreement);
             }
         }
-        Verdict verdict = !differences.isEmpty()
+        List<String> violations =
+                Stream.concat(differences.stream(), breaches.stream()).toList();
+        Verdict verdict = !violations.isEmpty()
                 ? Verdict.VIOLATED
                 : missing.isEmpty() && !agreements.isEmpty() ? Verdict.OK : Verdict.UNKNOWN;
-        return new ReplicaFindings(verdict, sentence(verdict, agreements.size(), missing), differences, agreements);
+        return new ReplicaFindings(verdict, sentence(verdict, agreements.size(), missing), violations, agreements);
     }
 
     private String sentence(Verdict verdict, int agreed, List<String> missing) {
         return switch (verdict) {
             case OK -> "the replicas of each of " + agreed + " shards are equal";
-            case VIOLATED -> "replicas differ: " + differences.get(0);
+            case VIOLATED ->
+                differences.isEmpty()
+                        ? "voters changed against the rules: "
+                                + breaches.iterator().next()
+                        : "replicas differ: " + differences.get(0);
             case UNKNOWN ->
                 missing.isEmpty()
                         ? "no manager said anything of replicas"
