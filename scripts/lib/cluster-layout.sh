@@ -20,12 +20,13 @@ load_settings() {
       DISKS) s_disks=$value ;;
       CLOCKS) s_clocks=$value ;;
       SYNCS) s_syncs=$value ;;
+      INSTRUCTIONS) s_instructions=$value ;;
     esac
   done <"$settings"
   [ -n "${s_base_port:-}" ] && [ -n "${s_servers:-}" ] && [ -n "${s_managers:-}" ] \
     || fail "$settings is damaged: it must name BASE_PORT, SERVERS and MANAGERS"
   s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-}
-  s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no}
+  s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no} s_instructions=${s_instructions:-no}
   default_timeout
 }
 
@@ -81,21 +82,21 @@ first_settings() {
   s_base_port=${base_port:-7400} s_servers=${servers:-3} s_managers=${managers:-3}
   s_shards=$shards s_replication_factor=$replication_factor s_standbys=${standbys:-0}
   s_per_jvm=${per_jvm:-$(default_per_jvm)}
-  s_network='' s_disks=$disks s_clocks=$clocks s_syncs=$syncs
+  s_network='' s_disks=$disks s_clocks=$clocks s_syncs=$syncs s_instructions=$instructions
   default_timeout
   [ $((s_base_port + 1000 + 10 * (s_managers + s_standbys))) -le 65535 ] || fail "--base-port $s_base_port is too high: manager ports would pass 65535" 2
   [ "$s_servers" -le 100 ] || fail "--servers $s_servers is over the limit of 100 (their ports would run into the managers')" 2
   if [ -n "$(find "$dir" -mindepth 1 -maxdepth 1 ! -name .lock 2>/dev/null | head -n 1)" ]; then
     fail "$dir is not empty and holds no cluster: choose another --dir" 2
   fi
-  [ "$networks$disks$clocks$syncs" = nononono ] || [ "$s_per_jvm" = 1 ] \
-    || fail "--networks, --disks, --clocks and --syncs are for servers with processes of their own: not with --per-jvm" 2
+  [ "$networks$disks$clocks$syncs$instructions" = nonononono ] || [ "$s_per_jvm" = 1 ] \
+    || fail "--networks, --disks, --clocks, --syncs and --instructions are for servers with processes of their own: not with --per-jvm" 2
   [ "$disks" = no ] || disks_usable || fail "--disks is not possible here"
   [ "$clocks" = no ] || clocks_usable || fail "--clocks is not possible here"
   [ "$syncs" = no ] || syncs_usable || fail "--syncs is not possible here"
   [ "$networks" = no ] || claim_network
-  printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\n' \
-    "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" >"$settings.new"
+  printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\nINSTRUCTIONS=%s\n' \
+    "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" "$s_instructions" >"$settings.new"
   mv "$settings.new" "$settings"
 }
 

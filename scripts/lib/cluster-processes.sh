@@ -29,6 +29,10 @@ is_running() { # process
 command_line_of() { # process
   local id=$1 k=${1#?} members server
   read -r -a server <<<"${CLUSTER_SERVER_COMMAND:-server}"
+  if [ "$s_instructions" = yes ]; then
+    [ "${server[0]}" = lab ] || server=(lab server)
+    server+=(--delivery "$dir/$id/delivery")
+  fi
   case "$id" in
     m*)
       arguments=(manager --label "$id" --data "$(data_of "$id")" --base-port "$(manager_port "$k")" -D "down-after=10s"
@@ -164,6 +168,21 @@ starve() { # percent, seconds, processes
     sleep "$pause"
     kill -CONT "${pids[@]}"
     sleep "$run"
+  done
+}
+
+# Servers read before each heartbeat how instructions are to reach them.
+set_delivery() { # how, processes
+  [ "$s_instructions" = yes ] || fail "deliver is for a cluster that was made with --instructions" 2
+  local how=$1 id
+  shift
+  case "$how" in
+    prompt | held | late | repeated) ;;
+    *) fail "deliver wants prompt, held, late or repeated, got '$how'" 2 ;;
+  esac
+  for id in "$@"; do
+    printf '%s\n' "$how" >"$dir/$id/delivery.new"
+    mv "$dir/$id/delivery.new" "$dir/$id/delivery"
   done
 }
 

@@ -1,9 +1,12 @@
 package io.ringkv.server.main;
 
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.replica.ReplicaHost;
+import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * The parts of a server that decide what clients see, as they are put together. Whoever starts a server in another program
@@ -27,6 +30,15 @@ public interface ServerParts {
 
     /** The replicas as the requests of clients reach them. */
     default ReplicaHost replicas(ReplicaHost replicas) {
+        return replicas;
+    }
+
+    /**
+     * The replicas as the manager hears of them and instructs them.
+     *
+     * @param maps gives the shard map that this server knows; empty before the first
+     */
+    default ReplicaHost instructed(ReplicaHost replicas, Supplier<Optional<ShardMap>> maps) {
         return replicas;
     }
 }

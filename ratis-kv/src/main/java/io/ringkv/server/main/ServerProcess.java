@@ -267,7 +267,7 @@ public final class ServerProcess implements AutoCloseable {
         return closing.add(new ManagerAgent(
                 config.agent(),
                 new AgentIdentity(record(), joined, bootId, BuildVersion.current(), LogFormat.HIGHEST_LEVEL),
-                host,
+                parts.instructed(host, maps::current),
                 new ServerVitals(disk, new ProcessHeap(), clock, wallClock),
                 maps,
                 new ShardMapFile(directory.path().resolve("shard-map")),

@@ -19,20 +19,16 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** Each sabotage that concerns the lab, as a user would try it. Prints what the lab said, and after how long. */
+/** Each sabotage, as a user would try it. Prints what the lab said, and after how long. */
 @Tag("soak")
 @EnabledOnOs(OS.LINUX)
 final class AllSabotagesIT {
     private static final PrintStream OUT = new PrintStream(new FileOutputStream(FileDescriptor.out), true);
 
-    static List<Sabotage> sabotages() {
-        return Sabotage.inTheLab();
-    }
-
     @ParameterizedTest
-    @MethodSource("sabotages")
+    @EnumSource(Sabotage.class)
     void isSeen(Sabotage sabotage, @TempDir Path directory) {
         long begin = System.nanoTime();
         ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -85,6 +85,21 @@ final class ClusterScriptTest {
     }
 
     @Test
+    void deliverTellsServersOfTheTestKitHowInstructionsArrive() throws Exception {
+        machine.script("ringkv", LAUNCHER.replace("server* |", "lab* |"));
+        assertThat(machine.run("cluster", "up", "--instructions").exitCode()).isZero();
+
+        Finished held = machine.run("cluster", "deliver", "held", "servers");
+        Finished wrong = machine.run("cluster", "deliver", "never", "s1");
+
+        assertThat(held.exitCode()).as(held.err()).isZero();
+        assertThat(wrong.exitCode()).isEqualTo(2);
+        assertThat(calls("lab server --delivery"))
+                .hasSize(3)
+                .allSatisfy(call -> assertThat(Path.of(call.split(" ", -1)[4])).hasContent("held"));
+    }
+
+    @Test
     void startWaitsUntilWhatWasStartedHasJoined() throws Exception {
         up();
 

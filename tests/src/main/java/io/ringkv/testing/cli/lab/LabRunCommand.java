@@ -52,7 +52,6 @@ import picocli.CommandLine.Option;
 public final class LabRunCommand extends RingKvTask {
     private static final Duration LONGEST = Duration.ofHours(24);
     private static final int DEFAULT_SERVERS = 5;
-    private static final int SABOTAGED_SERVERS = 3;
     private static final int MOST_SERVERS = 50;
     private static final int OPEN_LOOP_CALLERS = 64;
     private static final int CLOSED_LOOP_CALLERS = 16;
@@ -90,6 +89,13 @@ public final class LabRunCommand extends RingKvTask {
 
     @Option(names = "--time", paramLabel = "TIME", description = "How long, such as 60s. Default: 60s. At most 24h.")
     private Duration time = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--fault-time",
+            paramLabel = "TIME",
+            description =
+                    "How long each fault lasts before it is undone, such as 3s. Default: by chance, see ringkv lab list.")
+    private Duration faultTime = Duration.ZERO;
 
     @Option(
             names = "--seed",
@@ -198,7 +204,7 @@ public final class LabRunCommand extends RingKvTask {
     @Override
     protected int run(Console console) throws Exception {
         if (!sabotage.isEmpty()) {
-            takeStandardRun(SabotageNames.inTheLab(sabotage).run());
+            takeStandardRun(SabotageNames.of(sabotage).run());
         }
         boolean hasFaults = !nemesis.equals(List.of("none"));
         boolean ownCluster = servers > 0 || (hasFaults && cluster == null);
@@ -237,7 +243,7 @@ public final class LabRunCommand extends RingKvTask {
 
     /** What was not said is done as it shows the sabotage. */
     private void takeStandardRun(StandardRun run) {
-        servers = isSaid("--servers") ? servers : SABOTAGED_SERVERS;
+        servers = isSaid("--servers") ? servers : run.servers();
         workload = isSaid("--workload") ? workload : run.workload();
         nemesis = isSaid("--nemesis") ? nemesis : List.of(run.nemesis().split(",", -1));
         targets = isSaid("--target") ? targets : run.targets();
@@ -275,12 +281,15 @@ public final class LabRunCommand extends RingKvTask {
         if (!kinds.isEmpty() && kinds.stream().allMatch(kind -> Collections.disjoint(kind.targets(), targets))) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "None of " + kinds + " meets any of " + targets);
         }
-        List<Fault> schedule = FaultSchedule.plan(kinds, EnumSet.copyOf(targets), seed, time.toMillis());
+        List<Fault> schedule =
+                FaultSchedule.plan(kinds, EnumSet.copyOf(targets), seed, time.toMillis(), faultTime.toMillis());
         if (!kinds.isEmpty() && schedule.isEmpty()) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
                     "--time " + time.toSeconds() + "s is too short for a fault of " + kinds
-                            + "; 30s is enough for any");
+                            + (faultTime.isZero()
+                                    ? "; 30s is enough for any"
+                                    : "; it takes 7s more than --fault-time"));
         }
         List<FaultKind> left = new ArrayList<>(kinds);
         schedule.forEach(fault -> left.remove(fault.kind()));

@@ -31,8 +31,7 @@ public final class LabSabotagesCommand extends RingKvTask {
                 Map<String, Object> described = new LinkedHashMap<>();
                 described.put("name", sabotage.toString());
                 described.put("description", sabotage.description());
-                described.put("seenBy", sabotage.seenBy());
-                described.put("lab", sabotage.isForTheLab());
+                described.put("seenBy", sabotage.run().toString());
                 sabotages.add(described);
             }
             document.put("sabotages", sabotages);
@@ -41,7 +40,7 @@ public final class LabSabotagesCommand extends RingKvTask {
         }
         Table table = new Table("SABOTAGE", "WHAT IS WRONG", "SEEN BY");
         for (Sabotage sabotage : Sabotage.values()) {
-            table.row(sabotage, sabotage.description(), sabotage.seenBy());
+            table.row(sabotage, sabotage.description(), sabotage.run());
         }
         console.table(table);
         return 0;

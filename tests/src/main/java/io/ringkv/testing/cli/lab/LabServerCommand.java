@@ -8,24 +8,40 @@ import io.ringkv.common.config.Setting;
 import io.ringkv.common.config.Settings;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.server.main.ServerConfig;
+import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.main.ServerSettings;
+import io.ringkv.testing.lab.nemesis.Delivery;
+import io.ringkv.testing.lab.sabotage.DelayingParts;
 import io.ringkv.testing.lab.sabotage.Sabotage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code lab server}: a server in which one thing is wrong. For the lab itself, which starts its clusters with it. */
+/** {@code lab server}: a server in which one thing is wrong, or whom instructions reach late. For clusters of the lab. */
 @Command(
         name = "server",
         hidden = true,
-        description = "Run a KV server in which one thing is wrong, to see whether the lab notices. Never with data.",
+        description = "Run a KV server in which one thing is wrong, or whom instructions reach late. Never with data.",
         footer = {"", "Example:", "  ringkv lab server --sabotage no-barrier --data /tmp/s1 --join 127.0.0.1:8400"})
 public final class LabServerCommand extends ProcessCommand {
-    @Option(names = "--sabotage", required = true, paramLabel = "NAME", description = "See ringkv lab sabotages.")
+    @Option(names = "--sabotage", paramLabel = "NAME", description = "See ringkv lab sabotages.")
     private String sabotage = "";
+
+    @Option(
+            names = "--delivery",
+            paramLabel = "FILE",
+            description = "Says how instructions arrive; see scripts/cluster --help, deliver.")
+    private @Nullable Path delivery;
 
     @Override
     protected Settings settings() {
@@ -34,19 +50,23 @@ public final class LabServerCommand extends ProcessCommand {
 
     @Override
     protected RunningProcess start(Config config) {
-        Sabotage wrong = SabotageNames.inTheLab(sabotage);
+        Sabotage wrong = sabotage.isEmpty() ? null : SabotageNames.of(sabotage);
         Map<String, String> texts = new LinkedHashMap<>();
         for (Setting<?> setting : config.settings().all()) {
             texts.put(setting.key(), config.text(setting));
         }
-        texts.putAll(wrong.settings());
+        texts.putAll(wrong == null ? Map.of() : wrong.settings());
         ServerConfig changed =
                 ServerConfig.of(new ConfigLoader(config.settings()).flags(texts).load());
-        ServerProcess server = ServerProcess.start(changed, wrong.server(changed.label()));
+        ServerParts parts = wrong == null ? ServerParts.STANDARD : wrong.server(changed.label());
+        Path file = delivery;
+        ServerProcess server =
+                ServerProcess.start(changed, file == null ? parts : new DelayingParts(parts, () -> read(file)));
         return new RunningProcess() {
             @Override
             public String description() {
-                return "sabotaged server " + server.label() + " (" + wrong + ") listens on "
+                return "server " + server.label() + " of the lab"
+                        + (wrong == null ? "" : ", sabotaged (" + wrong + "),") + " listens on "
                         + server.addresses().client();
             }
 
@@ -60,5 +80,15 @@ public final class LabServerCommand extends ProcessCommand {
                 server.close();
             }
         };
+    }
+
+    private static Delivery read(Path file) {
+        try {
+            return Delivery.valueOf(Files.readString(file).strip().toUpperCase(Locale.ROOT));
+        } catch (NoSuchFileException neverTold) {
+            return Delivery.PROMPT;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -133,14 +133,12 @@ final class PlannedRun {
     }
 
     private UnaryOperator<RingKvClient> client() {
-        return document.sabotage().isEmpty()
-                ? UnaryOperator.identity()
-                : SabotageNames.inTheLab(document.sabotage())::client;
+        return document.sabotage().isEmpty() ? UnaryOperator.identity() : SabotageNames.of(document.sabotage())::client;
     }
 
     private boolean writesThrough() {
         return document.sabotage().isEmpty()
-                || SabotageNames.inTheLab(document.sabotage()).writesThrough();
+                || SabotageNames.of(document.sabotage()).writesThrough();
     }
 
     private RunResult onOwnCluster(RunDirectory directory) throws Exception {

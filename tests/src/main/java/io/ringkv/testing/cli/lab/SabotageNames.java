@@ -11,18 +11,13 @@ final class SabotageNames {
     /**
      * The sabotage of this name.
      *
-     * @throws RingKvException INVALID_ARGUMENT if there is none, or no run of the lab shows it
+     * @throws RingKvException INVALID_ARGUMENT if there is none
      */
-    static Sabotage inTheLab(String name) {
+    static Sabotage of(String name) {
         Sabotage sabotage = Sabotage.named(name);
         if (sabotage == null) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT, "There is no sabotage '" + name + "'; see ringkv lab sabotages");
-        }
-        if (!sabotage.isForTheLab()) {
-            throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT,
-                    "No run of the lab shows " + name + ", but these tests do: " + sabotage.seenBy());
         }
         return sabotage;
     }

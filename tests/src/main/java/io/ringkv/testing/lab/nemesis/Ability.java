@@ -2,7 +2,7 @@ package io.ringkv.testing.lab.nemesis;
 
 import java.util.Locale;
 
-/** What a cluster of processes must be made with for some faults, because not every machine permits it. */
+/** What a cluster of processes must be made with for some faults; not every machine permits all of it. */
 public enum Ability {
     /** A network namespace per process: Linux, root. */
     NETWORKS,
@@ -11,7 +11,9 @@ public enum Ability {
     /** A wall clock per process: libfaketime. */
     CLOCKS,
     /** A say in what is written through to the disk: Linux, a C compiler. */
-    SYNCS;
+    SYNCS,
+    /** Servers that the test kit starts, with a say in when instructions reach them: any machine. */
+    INSTRUCTIONS;
 
     /** Flag of {@code scripts/cluster up} that makes a cluster with it. */
     public String flag() {

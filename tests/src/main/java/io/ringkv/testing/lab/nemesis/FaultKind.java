@@ -113,7 +113,14 @@ public enum FaultKind {
             EnumSet.complementOf(EnumSet.of(Target.MANAGER_MAJORITY)),
             Ability.DISKS,
             "one",
-            "all");
+            "all"),
+    /** Instructions that are out of date. */
+    LATE(
+            "instructions of the manager arrive late and again: after their move was cancelled, or a replica has returned",
+            Target.server(),
+            Ability.INSTRUCTIONS,
+            "cancelled",
+            "returned");
 
     /** Stands for all kinds. */
     public static final String ALL = "all";
@@ -169,7 +176,8 @@ public enum FaultKind {
     /** Whether the cluster is as before when it has been undone: no data is lost, nobody has come or gone. */
     public boolean isHarmless() {
         return switch (this) {
-            case KILL, STOP, PAUSE, PARTITION, SLOW, LOSSY, RESTART, MOVE, STARVE, DISK_FULL, SLOW_DISK, CLOCK -> true;
+            case KILL, STOP, PAUSE, PARTITION, SLOW, LOSSY, RESTART, MOVE, STARVE, DISK_FULL, SLOW_DISK, CLOCK, LATE ->
+                true;
             case CHURN, WIPE, DISK_ERROR, CORRUPT, POWER -> false;
         };
     }

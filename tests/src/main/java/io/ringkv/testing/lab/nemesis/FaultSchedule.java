@@ -31,7 +31,7 @@ public final class FaultSchedule {
      * @param timeMillis length of the load
      */
     public static List<Fault> plan(List<FaultKind> kinds, long seed, long timeMillis) {
-        return plan(kinds, EnumSet.allOf(Target.class), seed, timeMillis);
+        return plan(kinds, EnumSet.allOf(Target.class), seed, timeMillis, 0);
     }
 
     /**
@@ -40,8 +40,10 @@ public final class FaultSchedule {
      * @param named what may happen; kinds that meet none of the targets do not
      * @param targets who may be met
      * @param timeMillis length of the load
+     * @param faultMillis how long each fault lasts; 0 = as chance and its kind decide
      */
-    public static List<Fault> plan(List<FaultKind> named, Set<Target> targets, long seed, long timeMillis) {
+    public static List<Fault> plan(
+            List<FaultKind> named, Set<Target> targets, long seed, long timeMillis, long faultMillis) {
         List<FaultKind> kinds = named.stream()
                 .filter(kind -> !Collections.disjoint(kind.targets(), targets))
                 .toList();
@@ -60,7 +62,7 @@ public final class FaultSchedule {
             Target target = targetsOf
                     .computeIfAbsent(kind, key -> new Deck<>(weighted(key, targets)))
                     .draw(random);
-            long end = at + length(kind, target, timeMillis, random);
+            long end = at + (faultMillis > 0 ? faultMillis : length(kind, target, timeMillis, random));
             if (end > timeMillis - QUIET_AT_END_MILLIS) {
                 return List.copyOf(faults);
             }
@@ -88,7 +90,7 @@ public final class FaultSchedule {
             case PARTITION, SLOW, LOSSY, SLOW_DISK, CLOCK -> 1_000 + random.nextLong(11_000);
             case MOVE, STARVE, DISK_FULL -> 3_000 + random.nextLong(7_000);
             case CHURN -> 11_000 + random.nextLong(7_000);
-            case RESTART -> 5_000;
+            case RESTART, LATE -> 5_000;
             case WIPE, CORRUPT -> 1_000;
         };
     }

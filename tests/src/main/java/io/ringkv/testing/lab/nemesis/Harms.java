@@ -49,6 +49,7 @@ final class Harms {
                 fault.variant().equals("join")
                         ? new Guest(cluster, members, newServers++, ended)
                         : new CommandHarm(cluster, joined("crash", ids), joined("kill", ids), joined("start", ids));
+            case LATE -> new LateInstructions(cluster, members, ids.get(0), fault, ended);
             case WIPE -> new Wipe(cluster, rejoin, ids.get(0));
             case STARVE -> starve(fault, ids);
             case DISK_FULL -> new DiskFull(cluster, members, ids.get(0), fault.variant());

@@ -6,7 +6,9 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
+import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.ShardRecord;
 import io.ringkv.rpc.ShardStatus;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,6 +19,7 @@ import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Finds out who plays which role now. Used by one thread. */
@@ -147,13 +150,37 @@ final class Members {
         if (status == null || !status.getComplete()) {
             return false;
         }
+        return idsOf(label, status)
+                .noneMatch(id -> status.getOperationsList().stream().anyMatch(operation -> operation.getTarget() == id)
+                        || shardsOf(id, status).findAny().isPresent());
+    }
+
+    /** Numbers of the shards of which a server has a replica; none if nobody says. */
+    List<Integer> shardsOf(String label) {
+        ClusterStatus status = status();
+        return status == null
+                ? List.of()
+                : idsOf(label, status).flatMap(id -> shardsOf(id, status)).toList();
+    }
+
+    private static Stream<Integer> shardsOf(long server, ClusterStatus status) {
+        return status.getShardsList().stream()
+                .map(ShardStatus::getRecord)
+                .filter(shard -> shard.getReplicasList().stream().anyMatch(replica -> replica.getServerId() == server))
+                .map(ShardRecord::getShard);
+    }
+
+    /** Servers that were removed keep their labels. */
+    private static Stream<Long> idsOf(String label, ClusterStatus status) {
         return status.getServersList().stream()
                 .filter(server -> server.getServer().getLabel().equals(label))
-                .mapToLong(server -> server.getServer().getServerId())
-                .noneMatch(id -> status.getOperationsList().stream().anyMatch(operation -> operation.getTarget() == id)
-                        || status.getShardsList().stream()
-                                .flatMap(shard -> shard.getRecord().getReplicasList().stream())
-                                .anyMatch(replica -> replica.getServerId() == id));
+                .map(server -> server.getServer().getServerId());
+    }
+
+    /** What is under way; nothing if nobody says. */
+    List<OperationStatus> operations() {
+        ClusterStatus status = status();
+        return status == null ? List.of() : status.getOperationsList();
     }
 
     /** A question that may be asked again. */

@@ -3,8 +3,6 @@ package io.ringkv.testing.lab.sabotage;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.rpc.Instruction;
-import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.log.EntryFormatException;
@@ -32,7 +30,11 @@ final class EarlyAnswers implements ServerParts {
         return new Host(replicas);
     }
 
-    private record Host(ReplicaHost real) implements ReplicaHost {
+    private static final class Host extends HostAround {
+        Host(ReplicaHost real) {
+            super(real);
+        }
+
         private static @Nullable ShardReplica around(@Nullable ShardReplica replica) {
             return replica == null ? null : new Replica(replica);
         }
@@ -50,36 +52,6 @@ final class EarlyAnswers implements ServerParts {
         @Override
         public List<ShardReplica> replicas() {
             return real.replicas().stream().<ShardReplica>map(Replica::new).toList();
-        }
-
-        @Override
-        public void obey(long managerTerm, Instruction instruction) {
-            real.obey(managerTerm, instruction);
-        }
-
-        @Override
-        public List<ReplicaReport> reports() {
-            return real.reports();
-        }
-
-        @Override
-        public long managerTerm() {
-            return real.managerTerm();
-        }
-
-        @Override
-        public int ledgerReplicas() {
-            return real.ledgerReplicas();
-        }
-
-        @Override
-        public void handLeadershipAway(long timeoutMillis) {
-            real.handLeadershipAway(timeoutMillis);
-        }
-
-        @Override
-        public void close() {
-            real.close();
         }
     }
 

@@ -11,19 +11,14 @@ import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.testing.lab.nemesis.Target;
 import io.ringkv.testing.lab.workload.WorkloadKind;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Everything that can be made wrong by name. Most are servers or clients in which one part is wrong, for a run of the lab;
- * those about the replicas of a shard changing are rules that a simulation leaves out.
- */
+/** Everything that can be made wrong by name: servers or clients in which one part is wrong, for a run of the lab. */
 public enum Sabotage {
     /** Reads ask nobody. */
     NO_BARRIER("a server answers reads from what it has, whoever leads", runs(REGISTER, "move", 30)) {
@@ -170,39 +165,60 @@ public enum Sabotage {
         }
     },
     /** Late instructions change voters. */
-    NO_FENCE("a leader changes its voters by an instruction that was undone", "LateInstructionsTest"),
+    NO_FENCE("a leader changes its voters by an instruction that was undone", moves("late")) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongVoters.withoutFence();
+        }
+    },
     /** Two sets of voters without a common majority. */
-    TWO_VOTERS_AT_ONCE("a leader changes two voters in one step", "ManagerSimulationTest, TwoVotersChangedAtOnceIT"),
+    TWO_VOTERS_AT_ONCE("a leader changes two voters in one step", moves("move")) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongVoters.withTwoAtOnce();
+        }
+    },
     /** A replica that forgot what it promised. */
-    NO_TERM_FLOOR("a new replica obeys a leader of any term", "LateInstructionsTest, BlankVoterIT"),
+    NO_TERM_FLOOR("a new replica obeys a leader of any term", moves("late")) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongVoters.withoutTermFloor();
+        }
+    },
     /** A late instruction to delete. */
-    LATE_DELETION("a replica is deleted by an instruction that is older than the replica", "LateInstructionsTest"),
+    LATE_DELETION("a replica is deleted by an instruction that is older than the replica", moves("late")) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongVoters.withLateDeletion();
+        }
+    },
     /** A manager that lives in the past. */
-    OLD_SHARD_MAP("a replica is deleted because an old shard map does not have it", "LateInstructionsTest");
+    OLD_SHARD_MAP("a replica is deleted because an old shard map does not have it", moves("move")) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongVoters.withOldShardMap(label);
+        }
+    };
 
     private static final Map<String, String> FREQUENT_SNAPSHOTS = Map.of("snapshot.entries", "100");
 
     private final String description;
 
     @SuppressWarnings("ImmutableEnumChecker") // a record of values
-    private final @Nullable StandardRun run;
-
-    private final String simulation;
+    private final StandardRun run;
 
     Sabotage(String description, StandardRun run) {
         this.description = description;
         this.run = run;
-        this.simulation = "";
-    }
-
-    Sabotage(String description, String simulation) {
-        this.description = description;
-        this.run = null;
-        this.simulation = simulation;
     }
 
     private static StandardRun runs(WorkloadKind workload, String nemesis, int seconds) {
         return StandardRun.of(workload, nemesis, seconds);
+    }
+
+    /** Replicas need a server to move to, and get there sooner under little load. The run ends when it has seen enough. */
+    private static StandardRun moves(String nemesis) {
+        return runs(REGISTER, nemesis, 240).withServers(4).withRate(20);
     }
 
     private static ServerParts snapshots(UnaryOperator<ShardEngine> around) {
@@ -221,29 +237,14 @@ public enum Sabotage {
                 .orElse(null);
     }
 
-    /** Those that a run of the lab sees. */
-    public static List<Sabotage> inTheLab() {
-        return Stream.of(values()).filter(Sabotage::isForTheLab).toList();
-    }
-
     /** What is wrong, for people. */
     public String description() {
         return description;
     }
 
-    /** Whether a run of the lab sees it; otherwise a test does. */
-    public boolean isForTheLab() {
-        return run != null;
-    }
-
-    /** The run that sees it. Only for those that the lab sees. */
+    /** The run that sees it. */
     public StandardRun run() {
-        return Objects.requireNonNull(run, "run");
-    }
-
-    /** What sees it, for people. */
-    public String seenBy() {
-        return run == null ? simulation : run.toString();
+        return run;
     }
 
     /** The parts of a server of the sabotaged build. */

@@ -13,28 +13,33 @@ import java.util.List;
  * @param seconds how long
  * @param keys different keys
  * @param rate operations per second; 0 = as fast as answers come
+ * @param servers of the cluster
  */
 public record StandardRun(
-        WorkloadKind workload, String nemesis, List<Target> targets, int seconds, int keys, double rate) {
+        WorkloadKind workload, String nemesis, List<Target> targets, int seconds, int keys, double rate, int servers) {
     /** Checks and copies. */
     public StandardRun {
         targets = List.copyOf(targets);
     }
 
     static StandardRun of(WorkloadKind workload, String nemesis, int seconds) {
-        return new StandardRun(workload, nemesis, List.of(Target.values()), seconds, 20, 0);
+        return new StandardRun(workload, nemesis, List.of(Target.values()), seconds, 20, 0, 3);
     }
 
     StandardRun withTargets(Target... changed) {
-        return new StandardRun(workload, nemesis, List.of(changed), seconds, keys, rate);
+        return new StandardRun(workload, nemesis, List.of(changed), seconds, keys, rate, servers);
     }
 
     StandardRun withKeys(int changed) {
-        return new StandardRun(workload, nemesis, targets, seconds, changed, rate);
+        return new StandardRun(workload, nemesis, targets, seconds, changed, rate, servers);
     }
 
     StandardRun withRate(double changed) {
-        return new StandardRun(workload, nemesis, targets, seconds, keys, changed);
+        return new StandardRun(workload, nemesis, targets, seconds, keys, changed, servers);
+    }
+
+    StandardRun withServers(int changed) {
+        return new StandardRun(workload, nemesis, targets, seconds, keys, rate, changed);
     }
 
     @Override

@@ -65,8 +65,15 @@ final class FaultScheduleTest {
     }
 
     @Test
+    void eachFaultLastsAsLongAsItIsTold() {
+        assertThat(FaultSchedule.plan(ALL, Set.of(Target.LEADER), 1, 10 * MINUTE, 3_000))
+                .hasSizeGreaterThan(70)
+                .allMatch(fault -> fault.lengthMillis() == 3_000);
+    }
+
+    @Test
     void meetsOnlyWhomItMay() {
-        List<Fault> faults = FaultSchedule.plan(ALL, Set.of(Target.MANAGER_MAJORITY), 1, 10 * MINUTE);
+        List<Fault> faults = FaultSchedule.plan(ALL, Set.of(Target.MANAGER_MAJORITY), 1, 10 * MINUTE, 0);
 
         assertThat(faults).isNotEmpty().allSatisfy(fault -> {
             assertThat(fault.target()).isEqualTo(Target.MANAGER_MAJORITY);
