@@ -212,17 +212,20 @@ final class PolicyDesk {
         return since != null && nowMillis - since >= LEADERLESS_MILLIS;
     }
 
-    /** Whether a replica is gone, or has failed for long. */
+    /** Whether a replica is missing, has failed for long, or has no room. */
     private boolean isDamaged(ShardId id) {
         ManagedShard shard = state.shards().get(id);
         return shard != null
-                && (!faults.apply(shard).failed().isEmpty()
-                        || shard.record().voters().stream().anyMatch(voter -> isGone(voter) || hasLost(voter, shard)));
+                && (shard.record().voters().size() < state.replicationFactor()
+                        || !faults.apply(shard).failed().isEmpty()
+                        || shard.record().voters().stream()
+                                .anyMatch(voter -> isGoneOrFull(voter) || hasLost(voter, shard)));
     }
 
-    private boolean isGone(ServerId server) {
+    private boolean isGoneOrFull(ServerId server) {
+        HeartbeatRequest latest = fleet.latest(server);
         ServerState logged = state.stateOf(server);
-        return logged == ServerState.DOWN || logged == ServerState.REMOVED;
+        return logged == ServerState.DOWN || logged == ServerState.REMOVED || (latest != null && latest.getReadOnly());
     }
 
     private boolean isOnHold(ShardId shard, long nowMillis) {

@@ -171,6 +171,8 @@ public final class OperationDriver {
         if (!leader.isSettled() || leader.staged() != null) {
             return new DriverAct.Wait("the change of voters in progress");
         }
+        // Under lasting overload no follower is ever quite there, and a server must still be emptied.
+        boolean mustGo = operation.order().kind().changesVoters() && elapsedMillis >= limits.stepMillis() / 2;
         List<ServerId> candidates = new ArrayList<>();
         for (ServerId voter : leader.configuration().voters()) {
             boolean isWanted = operation.order().kind() == OperationKind.TRANSFER_LEADER
@@ -179,7 +181,7 @@ public final class OperationDriver {
             if (isWanted
                     && !voter.equals(leader.server())
                     && fitness.flawOf(leader, voter) == null
-                    && seen.isFitToLead(voter)) {
+                    && (mustGo || seen.isFitToLead(voter))) {
                 candidates.add(voter);
             }
         }

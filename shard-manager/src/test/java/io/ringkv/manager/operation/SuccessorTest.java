@@ -13,6 +13,7 @@ class SuccessorTest {
     private static final ServerId LEADER = new ServerId(2);
     private static final ServerId RESTARTED = new ServerId(3);
     private static final ServerId WELL = new ServerId(4);
+    private static final long LONG_MILLIS = DriverLimits.USUAL.stepMillis() - 1;
     private static final ShardBooks BOOKS = new ShardBooks(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
 
     private final ScriptedShard shard = new ScriptedShard(List.of(2L, 3L, 4L));
@@ -23,10 +24,10 @@ class SuccessorTest {
                 OperationKind.TRANSFER_LEADER, new ShardId(1), null, RESTARTED, "", Requester.POLICY);
         shard.replaying.add(RESTARTED.value());
 
-        assertThat(next(transfer)).isInstanceOf(DriverAct.Wait.class);
+        assertThat(next(transfer, LONG_MILLIS)).isInstanceOf(DriverAct.Wait.class);
 
         shard.replaying.clear();
-        assertHandsOver(next(transfer), RESTARTED);
+        assertHandsOver(next(transfer, 0), RESTARTED);
     }
 
     @Test
@@ -35,12 +36,21 @@ class SuccessorTest {
                 OperationKind.MOVE_REPLICA, new ShardId(1), LEADER, new ServerId(5), "", Requester.POLICY);
         shard.replaying.add(RESTARTED.value());
 
-        assertHandsOver(next(move), WELL);
+        assertHandsOver(next(move, 0), WELL);
+
+        shard.replaying.add(WELL.value());
+        assertThat(next(move, 0)).isInstanceOf(DriverAct.Wait.class);
+        assertThat(next(move, LONG_MILLIS)).as("if none has for long").isInstanceOf(DriverAct.Instruct.class);
     }
 
-    private DriverAct next(OperationOrder order) {
+    private DriverAct next(OperationOrder order, long elapsedMillis) {
         return OperationDriver.next(
-                OperationCourse.begin(1, order, BOOKS), BOOKS, shard.observe(), 0, false, DriverLimits.USUAL);
+                OperationCourse.begin(1, order, BOOKS),
+                BOOKS,
+                shard.observe(),
+                elapsedMillis,
+                false,
+                DriverLimits.USUAL);
     }
 
     private static void assertHandsOver(DriverAct act, ServerId successor) {
