@@ -37,6 +37,8 @@ command_line_of() { # process
     m*)
       arguments=(manager --label "$id" --data "$(data_of "$id")" --base-port "$(manager_port "$k")" -D "down-after=10s"
         -D "member.replace-after=10s")
+      # A shard whose move was cancelled is left alone ten times as long: by default for the rest of most runs.
+      [ "$s_instructions" = no ] || set_unless_told operation.retry-after RINGKV_OPERATION_RETRY_AFTER 2s
       # The first managers found the cluster; later ones, and those that have lost their data, stand by in it.
       if [ "$k" -gt "$s_managers" ] || [ -e "$dir/$id/wiped" ]; then arguments+=(--join "$(endpoints)"); fi
       ;;

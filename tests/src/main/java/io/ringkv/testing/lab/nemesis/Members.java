@@ -7,6 +7,7 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardRecord;
 import io.ringkv.rpc.ShardStatus;
@@ -141,7 +142,11 @@ final class Members {
     /** Whether each shard could have all of its replicas without one of the servers. */
     boolean canSpareAServer() {
         ClusterStatus status = status();
-        return status != null && servers.size() > status.getReplicationFactor();
+        return status != null
+                && status.getServersList().stream()
+                                .filter(server -> server.getServer().getState() == ServerState.SERVER_STATE_ACTIVE)
+                                .count()
+                        > status.getReplicationFactor();
     }
 
     /** Whether a server holds nothing any more, nor is about to. */
