@@ -48,6 +48,8 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     ShardSession<PendingOperation> session;
 
     long sequence;
+    /** When it was given them. */
+    long placedAtNanos;
 
     /** Generation of the session in which the last attempt was sent. */
     int generation;
@@ -149,6 +151,16 @@ public abstract class PendingOperation extends TimerWheel.Entry {
             waitingIn.remove(this);
             waitingIn = null;
         }
+    }
+
+    /**
+     * Whether a write that was never sent has less than so long for an answer, because it has waited. One that has hardly waited
+     * gets its chance in any case: none will have a better one.
+     */
+    boolean hasWaitedTooLong(long nowNanos, long neededNanos) {
+        return nowNanos - startedAtNanos > deadlineNanos - resolveAtNanos
+                && resolveAtNanos - nowNanos < neededNanos
+                && neededNanos > 0;
     }
 
     boolean isExpired(long nowNanos) {

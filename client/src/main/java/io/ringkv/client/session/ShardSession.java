@@ -1,6 +1,8 @@
 package io.ringkv.client.session;
 
 import io.ringkv.common.id.ClientId;
+import io.ringkv.common.limit.Limits;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;
@@ -20,6 +22,8 @@ public final class ShardSession<W> {
     private final ClientId client;
     private final SequenceWindow window = new SequenceWindow();
     private final Set<W> waiting = new LinkedHashSet<>();
+    private final Set<W> passedOver = new HashSet<>();
+    private long answerNanos;
     private int incarnation;
     private int generation;
     private long id;
@@ -100,6 +104,26 @@ public final class ShardSession<W> {
     /** What waits until a sequence is free; whoever waits may also take itself out. */
     public Set<W> waiting() {
         return waiting;
+    }
+
+    /** What has waited too long to be sent, until it takes itself out. */
+    public Set<W> passedOver() {
+        return passedOver;
+    }
+
+    /** A write was answered so long after it got its sequence. */
+    public void answeredAfter(long nanos) {
+        answerNanos = nanos;
+    }
+
+    /** How long that took the last time; 0 before the first. */
+    public long answerNanos() {
+        return answerNanos;
+    }
+
+    /** How long the shard would take for all that is unanswered, a full window at a time. */
+    public long backlogNanos() {
+        return answerNanos * (1 + (waiting.size() + passedOver.size()) / Limits.SESSION_WINDOW);
     }
 
     /** Takes out what has waited longest, if a sequence is free now. */

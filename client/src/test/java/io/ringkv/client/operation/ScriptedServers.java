@@ -51,6 +51,8 @@ final class ScriptedServers implements Transport {
     /** Whether connections break between a request and its answer. */
     boolean losesAnswers;
 
+    /** How long an answer takes after its request has arrived. */
+    Duration answerTime = Duration.ZERO;
     /** Also goes on while the machine sleeps. */
     Instant timeOfDay = Instant.EPOCH;
 
@@ -72,19 +74,20 @@ final class ScriptedServers implements Transport {
         answers.put(new ServerId(server), refusal(code).build());
     }
 
-    /** Begins an operation with a client that knows the shard as the record has it, and nothing else. */
-    void begin(ShardRecord known, PendingOperation operation) {
+    /** Begins operations with a client that knows the shard as the record has it, and nothing else. */
+    void begin(ShardRecord known, PendingOperation... operations) {
         ShardRouter router = new ShardRouter();
         router.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(known), List.of(), List.of()));
         OperationRunner runner = new OperationRunner(
-                new RunnerSettings(10, 1 << 20, SESSION_IDLE_MILLIS, () -> timeOfDay, new SimpleMeterRegistry()),
+                new RunnerSettings(
+                        operations.length, 1 << 20, SESSION_IDLE_MILLIS, () -> timeOfDay, new SimpleMeterRegistry()),
                 loop,
                 this,
                 router,
                 new NoRefresher(),
                 new Sessions<>(new ClientId(5, 6)),
                 new Random(1));
-        runner.submit(operation);
+        List.of(operations).forEach(runner::submit);
     }
 
     void pass(Duration time) {
@@ -108,7 +111,8 @@ final class ScriptedServers implements Transport {
             if (losesAnswers) {
                 AttemptAccess.lost(attempt, true, "connection reset");
             } else {
-                AttemptAccess.answered(attempt, answers.getOrDefault(server, Reply.getDefaultInstance()));
+                Reply reply = answers.getOrDefault(server, Reply.getDefaultInstance());
+                loop.after(answerTime.toNanos(), () -> AttemptAccess.answered(attempt, reply));
             }
         });
     }
@@ -132,6 +136,8 @@ final class ScriptedServers implements Transport {
         @Nullable
         ErrorCode code;
 
+        long retryAfterMillis;
+
         /** Without a body, on the shard, and linearizable. */
         Outcome(OperationType type, Duration timeout) {
             super(new OperationRequest(
@@ -151,6 +157,7 @@ final class ScriptedServers implements Transport {
         @Override
         protected void failed(RingKvException failure) {
             code = failure.code();
+            retryAfterMillis = failure.retryAfterMillis();
         }
     }
 }

@@ -5,6 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -56,14 +57,18 @@ final class Caller {
         ended.complete(null);
     }
 
-    /** Calls until it is told to stop, from the threads that bring the answers. */
+    /** Calls until it is told to stop, from the threads that bring the answers; after a refusal it waits as told. */
     void runAsync() {
         while (!stopped.getAsBoolean() && !ended.isDone()) {
             CompletableFuture<?> operation = begin();
             if (!operation.isDone()) {
                 var unused = operation.whenComplete((result, error) -> {
-                    answered(error);
-                    runAsync();
+                    long waitMillis = answered(error);
+                    if (waitMillis == 0) {
+                        runAsync();
+                    } else {
+                        after(waitMillis).execute(this::runAsync);
+                    }
                 });
                 return;
             }
@@ -84,19 +89,27 @@ final class Caller {
                     () -> {
                         throw e;
                     },
-                    CompletableFuture.delayedExecutor(REFUSED_MILLIS, TimeUnit.MILLISECONDS));
+                    after(REFUSED_MILLIS));
         }
     }
 
-    private void answered(@Nullable Throwable error) {
+    /** On the timer's own thread: with few processors the default is a new thread for each task. */
+    private static Executor after(long millis) {
+        return CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run);
+    }
+
+    /** Returns how long it was told to stay away, in milliseconds. */
+    private long answered(@Nullable Throwable error) {
         Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
         if (cause == null) {
             tally.succeeded(System.nanoTime() - startedNanos);
         } else if (cause instanceof RingKvException failure) {
             tally.failed(failure.code());
+            return failure.retryAfterMillis();
         } else {
             ended.completeExceptionally(cause);
         }
+        return 0;
     }
 
     /** Done when the caller has stopped; failed if it met something that is no error of the store. */

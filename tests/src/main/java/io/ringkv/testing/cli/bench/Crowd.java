@@ -12,7 +12,7 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Callers in any number, each with a callback and one operation at a time, who share some clients and one book: so that a
- * hundred thousand of them fit into a process. One that is refused tries again at once, as impatient callers do.
+ * hundred thousand of them fit into a process. One that is refused stays away as long as it is told to, and no longer.
  *
  * <p>One object per measurement; {@link #run} on one thread.
  */

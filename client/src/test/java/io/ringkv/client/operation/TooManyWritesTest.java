@@ -1,0 +1,57 @@
+package io.ringkv.client.operation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.operation.ScriptedServers.Outcome;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.OperationType;
+import java.time.Duration;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Ten times as many writes at once as a session may have unanswered, each with five seconds. */
+final class TooManyWritesTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    private final ScriptedServers servers = new ScriptedServers();
+    private final Outcome[] writes = Stream.generate(() -> new Outcome(OperationType.OPERATION_TYPE_PUT, TIMEOUT))
+            .limit(10L * Limits.SESSION_WINDOW)
+            .toArray(Outcome[]::new);
+
+    /** The fear: each write is sent when its time is nearly over; the shard works, and nobody learns what came of it. */
+    @Test
+    void whatCannotBeAnsweredInTimeIsNeverSent() {
+        servers.answerTime = Duration.ofMillis(700);
+
+        begin();
+        servers.pass(TIMEOUT.multipliedBy(2));
+
+        assertThat(Stream.of(writes).map(write -> write.code).distinct())
+                .containsExactly(ErrorCode.OK, ErrorCode.OVERLOADED);
+        assertThat(writes).filteredOn(write -> write.code == ErrorCode.OK).hasSameSizeAs(servers.requests);
+        assertThat(writes[writes.length - 1].retryAfterMillis)
+                .as("about what the rest would take")
+                .isBetween(4_000L, 7_000L);
+    }
+
+    /** The fear: a long wait is taken for overload, and what has waited for an election fails though there is time. */
+    @Test
+    void allAreSentAfterAnElection() {
+        servers.answerTime = Duration.ofMillis(20);
+        LongStream.of(1, 2, 3).forEach(server -> servers.answer(server, ErrorCode.NOT_LEADER));
+
+        begin();
+        servers.pass(Duration.ofMillis(2_500));
+        servers.answers.clear();
+        servers.pass(TIMEOUT);
+
+        assertThat(Stream.of(writes).map(write -> write.code).distinct()).containsExactly(ErrorCode.OK);
+    }
+
+    private void begin() {
+        servers.begin(ScriptedServers.record(1, new ServerId(1), 1, 2, 3), writes);
+    }
+}
