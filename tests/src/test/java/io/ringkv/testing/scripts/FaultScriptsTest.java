@@ -2,6 +2,7 @@ package io.ringkv.testing.scripts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.testing.lab.nemesis.Ability;
 import io.ringkv.testing.lab.nemesis.FaultKind;
 import io.ringkv.testing.lab.workload.WorkloadKind;
 import io.ringkv.testing.scripts.FreshMachine.Finished;
@@ -34,6 +35,7 @@ final class FaultScriptsTest {
             case "$4 $6" in
               'register pause') [ ! -e broken ] || exit 130 ;;
             esac
+            [ "$1" != lab ] || mkdir "${*: -1}"
             echo 'operations   123 in 30 s; 100 % succeeded'
             echo 'faults       4: kill 4'
             echo 'write gap    at most 817 ms without a successful write, on shard 3'
@@ -42,6 +44,15 @@ final class FaultScriptsTest {
               'counter power') [ -e right ] || { echo 'verdict      VIOLATED'; exit 8; } ;;
             esac
             echo 'verdict      ok'
+            """;
+
+    /** On a machine without libfaketime. */
+    private static final String CLUSTER = """
+            case "$1 $2" in
+              'can clocks') echo 'libfaketime is missing'; exit 1 ;;
+              up*) mkdir "${*: -1}" ;;
+              destroy*) rm -rf "${*: -1}" ;;
+            esac
             """;
 
     @TempDir
@@ -53,7 +64,9 @@ final class FaultScriptsTest {
 
     @BeforeEach
     void haveAMachine() throws IOException {
-        machine = new FreshMachine(directory, "ID=debian\n", 0).script("ringkv", LAB);
+        machine = new FreshMachine(directory, "ID=debian\n", 0)
+                .script("ringkv", LAB)
+                .script("cluster", CLUSTER);
     }
 
     @Test
@@ -94,7 +107,8 @@ final class FaultScriptsTest {
 
         Finished first = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
         assertThat(first.exitCode()).isEqualTo(130);
-        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(2);
+        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(12);
+        assertThat(suite.resolve("cluster")).doesNotExist();
         Files.delete(broken);
         Finished second = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
 
@@ -105,16 +119,66 @@ final class FaultScriptsTest {
                 .singleElement()
                 .satisfies(call -> assertThat(call).contains("--time 10s", "--out " + suite.resolve("mixed-all")));
         assertThat(calls("register", "kill")).singleElement().asString().contains("--time 1s --seed 1 ");
-        assertThat(calls("register", "stop")).singleElement().asString().contains("--time 1s --seed 2 ");
+        assertThat(calls("commands", "kill")).singleElement().asString().contains("--time 1s --seed 2 ");
         assertThat(second.out())
-                .containsPattern("register +kill +123 +4 +817 ms +ok\n")
-                .containsPattern("counter +power +123 +4 +817 ms +VIOLATED\n");
+                .containsPattern("kill +register +123 +4 +817 ms +ok\n")
+                .containsPattern("power +counter +123 +4 +817 ms +VIOLATED\n");
         assertThat(second.err())
                 .contains("counter kill ended with 6: " + suite.resolve("counter-kill.log"))
                 .contains("counter power ended with 8: " + suite.resolve("counter-power.log"));
         for (FaultKind kind : FaultKind.values()) {
             assertThat(calls("mixed", kind.toString())).as("%s", kind).hasSize(1);
         }
+    }
+
+    /** The fear: what one run has done to a cluster is held against the next, or is gone before anybody has looked at it. */
+    @Test
+    void theSuiteKeepsAClusterWithTheRunThatWasNotOkAndLooksForLess() throws Exception {
+        Path suite = directory.resolve("suite");
+
+        machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
+
+        try (Stream<Path> kept = Files.find(suite, 2, (path, attributes) -> path.endsWith("cluster"))) {
+            assertThat(kept)
+                    .containsExactlyInAnyOrder(
+                            suite.resolve("counter-kill/cluster"), suite.resolve("counter-power/cluster"));
+        }
+        assertThat(machine.calls())
+                .filteredOn(call -> call.contains("--shrink"))
+                .singleElement()
+                .asString()
+                .contains("--workload counter --nemesis power", "--servers 5")
+                .doesNotContain("--cluster");
+    }
+
+    @Test
+    void eachRunOfTheSuiteFindsAClusterWithWhatItNeeds() throws Exception {
+        Finished finished =
+                machine.run("faults/all", "--dir", directory.resolve("suite").toString(), "--time", "1s");
+
+        String cluster = "";
+        int clusters = 0;
+        for (String call : machine.calls()) {
+            Matcher run = NEMESES.matcher(call);
+            if (call.startsWith("cluster up ")) {
+                cluster = call;
+                clusters++;
+            } else if (run.find()) {
+                FaultKind kind = FaultKind.named(run.group(2));
+                for (FaultKind each : kind == null ? List.of(FaultKind.values()) : List.of(kind)) {
+                    Ability need = each.need().orElse(null);
+                    if (need != null) {
+                        assertThat(cluster.contains(need.flag()))
+                                .as("%s on %s", call, cluster)
+                                .isEqualTo(need != Ability.CLOCKS);
+                    }
+                }
+            }
+        }
+        assertThat(clusters)
+                .as("one for each need, and one after each run that was not ok")
+                .isEqualTo(7 + 2);
+        assertThat(finished.err()).contains("no clocks: libfaketime is missing");
     }
 
     /** The fear: a run that broke off is a line among many, and the suite a success. */
