@@ -41,12 +41,18 @@ import org.jspecify.annotations.Nullable;
  *   <li>It lets no leader say more than it knows (see {@link LeaderCommit}).
  *   <li>It refuses what is meant for another member. Ratis does not compare (Ratis: {@code RaftServerImpl#appendEntriesAsync}, {@code
  *       GrpcLogAppender}): a server that was started at the address of a dead one would acknowledge entries in its place.
+ *   <li>It refuses entries and heartbeats for a group that is being opened. Ratis keeps them waiting, and fails each with an error in
+ *       the log when it has read its files (Ratis: {@code RaftServerProxy#appendEntriesAsync}); a leader that hears nothing sends one
+ *       more for each write. One that is refused waits before it tries again.
  * </ul>
  */
 final class PromiseKeeper implements ServerInterceptor {
     /** A group that is open here. */
     interface Member {
         long UNKNOWN = Long.MAX_VALUE;
+
+        /** False while it is being opened, or closed. */
+        boolean isOpen();
 
         /** Index of the last entry in the log or in a snapshot; {@link #UNKNOWN} when it cannot be asked. */
         long end();
@@ -123,15 +129,19 @@ final class PromiseKeeper implements ServerInterceptor {
             /** Of a call with one request, which is carried out when the caller has said all. */
             private @Nullable KeptMember elects;
 
-            private boolean isMisled;
+            private boolean isRefused;
+            private boolean isFirst = true;
 
             @Override
             public void onMessage(Q message) {
-                if (isMisled || isForAnother(message)) {
-                    if (!isMisled) {
-                        isMisled = true;
-                        call.close(Status.UNAVAILABLE.withDescription("another member is meant"), new Metadata());
-                    }
+                if (isRefused) {
+                    return;
+                }
+                String refusal = refusalOf(message, isFirst);
+                isFirst = false;
+                if (refusal != null) {
+                    isRefused = true;
+                    call.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());
                     return;
                 }
                 KeptMember bound = null;
@@ -155,11 +165,25 @@ final class PromiseKeeper implements ServerInterceptor {
 
             @Override
             public void onHalfClose() {
-                if (!isMisled) {
+                if (!isRefused) {
                     oneAtATime(elects, super::onHalfClose);
                 }
             }
         };
+    }
+
+    /**
+     * Why a call ends with this message; null if it does not.
+     *
+     * @param isFirst of its call: after others Ratis may be answering, and the call is not ours to end
+     */
+    private @Nullable String refusalOf(Object message, boolean isFirst) {
+        if (isForAnother(message)) {
+            return "another member is meant";
+        }
+        KeptMember kept =
+                isFirst && message instanceof AppendEntriesRequestProto request ? of(request.getServerRequest()) : null;
+        return kept == null || kept.member.isOpen() ? null : "the group is not open";
     }
 
     private boolean isForAnother(Object message) {

@@ -248,6 +248,11 @@ public final class RaftNode implements AutoCloseable {
         }
 
         @Override
+        public boolean isOpen() {
+            return division(group) != null;
+        }
+
+        @Override
         public long end() {
             RaftDivision division = division(group);
             return division == null ? UNKNOWN : division.machine().logEnd();
