@@ -32,7 +32,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
 
-    <!-- Filled by JaCoCo; empty when coverage is skipped. -->
+    <!-- Filled by JaCoCo in the profile "coverage". -->
     <argLine />
     <!-- Tests with these tags do not run; the profile "soak" empties it. -->
     <test.excludedTags>soak</test.excludedTags>
@@ -507,7 +507,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
+            <argLine>@{argLine} -XX:+UseParallelGC -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
@@ -568,10 +568,6 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
       </plugin>
-      <plugin>
-        <groupId>org.jacoco</groupId>
-        <artifactId>jacoco-maven-plugin</artifactId>
-      </plugin>
     </plugins>
   </build>
 
@@ -588,6 +584,23 @@
         <test.defaultTimeout>60 m</test.defaultTimeout>
         <test.excludedTags />
       </properties>
+    </profile>
+    <!-- mvn verify -Dcoverage: a report in target/site/jacoco of each module. Not always, as counting slows all tests. -->
+    <profile>
+      <id>coverage</id>
+      <activation>
+        <property>
+          <name>coverage</name>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>
