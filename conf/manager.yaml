@@ -183,3 +183,10 @@
 # Value: a whole number, 1 to 64; in threads
 # Environment: RINGKV_EVENT_LOOP_THREADS
 #event-loop-threads: 1
+
+# Holds another text after each start of the host. After a crash it tells whether only this process
+# died, or the host with all that was not written through. Without such a file the latter is
+# assumed; one that stays the same over a crash of the host is not safe.
+# Value: a path
+# Environment: RINGKV_BOOT_ID_FILE
+#boot-id-file: /proc/sys/kernel/random/boot_id

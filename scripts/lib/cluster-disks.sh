@@ -32,12 +32,15 @@ disks_usable() {
   return $result
 }
 
-# Makes the disk of a process, if it is missing, and mounts it, unless it is.
+# Makes the disk of a process, if it is missing, and mounts it, unless it is. With that its host has started anew, and has
+# another boot id, as after a real loss of power; unless only the disk had failed.
 attach_disk() { # process
   [ "$s_disks" = yes ] || return 0
   if [ -e "$dir/$1/disk.failed" ]; then
     detach_disks "$1"
     rm "$dir/$1/disk.failed"
+  elif ! mountpoint -q "$dir/$1/disk"; then
+    cat /proc/sys/kernel/random/uuid >"$dir/$1/boot-id"
   fi
   ! mountpoint -q "$dir/$1/disk" || return 0
   mkdir -p "$dir/$1/disk"

@@ -51,6 +51,7 @@ command_line_of() { # process
       ;;
   esac
   [ -z "$s_network" ] || arguments+=(-D "listen-host=$(host_of "$id")")
+  [ "$s_disks" != yes ] || arguments+=(-D "boot-id-file=$dir/$id/boot-id")
   # A server beside others that have zones must not be the only one without.
   case "$id" in s*) [ "$s_per_jvm" = 1 ] || arguments+=(--zone "$id") ;; esac
   [ "$s_servers" -le 8 ] || ease "$id"

@@ -6,6 +6,7 @@ import io.ringkv.common.config.SettingTypes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.support.HostPort;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -44,6 +45,15 @@ public final class ProcessSettings {
                     1,
                     "Threads for all connections. One coalesces best; more only where one is saturated.")
             .withUnit("threads");
+
+    /** Source of the {@linkplain BootIdSource boot id}. */
+    public static final Setting<Path> BOOT_ID_FILE = Setting.of(
+            "boot-id-file",
+            SettingTypes.path(),
+            BootIdSource.LINUX_FILE,
+            "Holds another text after each start of the host. After a crash it tells whether only this process died, or"
+                    + " the host with all that was not written through. Without such a file the latter is assumed; one"
+                    + " that stays the same over a crash of the host is not safe.");
 
     private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 

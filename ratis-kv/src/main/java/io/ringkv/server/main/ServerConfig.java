@@ -2,6 +2,7 @@ package io.ringkv.server.main;
 
 import io.ringkv.common.config.Config;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.process.BootIdSource;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.raft.SnapshotSchedule;
 import io.ringkv.rpc.support.EventLoops;
@@ -20,6 +21,7 @@ import java.util.function.Supplier;
  * What one server process is told, checked as a whole.
  *
  * @param dataDirectory where it keeps everything
+ * @param bootIds tells runs of the host apart
  * @param label wanted name, may be empty
  * @param zone failure domain, may be empty
  * @param listenHost address to listen on
@@ -42,6 +44,7 @@ import java.util.function.Supplier;
  */
 public record ServerConfig(
         Path dataDirectory,
+        BootIdSource bootIds,
         String label,
         String zone,
         String listenHost,
@@ -106,6 +109,7 @@ public record ServerConfig(
         long credit = config.get(ServerSettings.STREAM_CREDIT).bytes();
         return new ServerConfig(
                 config.get(ServerSettings.DATA),
+                BootIdSource.of(config.get(ProcessSettings.BOOT_ID_FILE)),
                 config.get(ServerSettings.LABEL),
                 config.get(ServerSettings.ZONE),
                 listenHost,

@@ -14,7 +14,6 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Closing;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Ports;
@@ -197,7 +196,6 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private RatisReplicaHost startReplicas(ServerIdentity identity, int raftPort) {
-        BootIdSource bootIds = BootIdSource.system();
         ThreadPoolExecutor background = Pools.background("snapshot");
         closing.add(() -> Threads.end(background));
         ShardEngines engines = parts.engines(new ReplicaEngines.Services(
@@ -205,7 +203,7 @@ public final class ServerProcess implements AutoCloseable {
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
                 EngineSettings.DEFAULTS.forHeap(Runtime.getRuntime().maxMemory()),
-                bootIds.bootId()));
+                config.bootIds().bootId()));
         return closing.add(RatisReplicaHost.start(
                 new ReplicaHostConfig(
                         identity.id(),
@@ -222,7 +220,7 @@ public final class ServerProcess implements AutoCloseable {
                         engines,
                         clock,
                         wallClock,
-                        bootIds,
+                        config.bootIds(),
                         (reason, cause) -> fail(
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause))),
                 meters));
@@ -302,7 +300,9 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void fail(RingKvException reason) {
-        LOG.error("event=server-failed reason=\"{}\"", reason.getMessage());
+        if (!failure.isDone()) {
+            LOG.error("event=server-failed reason=\"{}\"", reason.getMessage());
+        }
         failure.complete(reason);
     }
 

@@ -290,7 +290,8 @@ public final class ServerSettings {
             PROBE_PERIOD,
             PROBE_TIMEOUT,
             STOP_TIMEOUT,
-            EVENT_LOOP_THREADS);
+            EVENT_LOOP_THREADS,
+            ProcessSettings.BOOT_ID_FILE);
 
     private ServerSettings() {}
 

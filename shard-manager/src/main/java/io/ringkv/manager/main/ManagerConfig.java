@@ -4,6 +4,7 @@ import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.roster.RosterLimits;
+import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.rpc.support.EventLoops;
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
  * What one manager process is told.
  *
  * @param dataDirectory where it keeps everything; made if missing
+ * @param bootIds tells runs of the host apart
  * @param label its name for people; empty to be given one when the cluster is created
  * @param join client addresses of any processes of a cluster in which it shall stand by; empty for one that waits to found one
  * @param listenHost address to listen on
@@ -34,6 +36,7 @@ import java.util.function.Supplier;
  */
 public record ManagerConfig(
         Path dataDirectory,
+        BootIdSource bootIds,
         String label,
         List<HostPort> join,
         String listenHost,
@@ -58,6 +61,7 @@ public record ManagerConfig(
      */
     public ManagerConfig {
         Objects.requireNonNull(dataDirectory, "dataDirectory");
+        Objects.requireNonNull(bootIds, "bootIds");
         Objects.requireNonNull(listenHost, "listenHost");
         Objects.requireNonNull(advertiseHost, "advertiseHost");
         Objects.requireNonNull(ports, "ports");
@@ -75,6 +79,7 @@ public record ManagerConfig(
     public static ManagerConfig local(Path dataDirectory) {
         return new ManagerConfig(
                 dataDirectory,
+                BootIdSource.system(),
                 "",
                 List.of(),
                 "127.0.0.1",
@@ -168,6 +173,7 @@ public record ManagerConfig(
         ManagerConfig toConfig() {
             return new ManagerConfig(
                     original.dataDirectory,
+                    original.bootIds,
                     label,
                     join,
                     original.listenHost,

@@ -29,7 +29,6 @@ import io.ringkv.manager.member.MemberCalls;
 import io.ringkv.manager.member.MemberControl;
 import io.ringkv.manager.raft.ManagerRaft;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Closing;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Ports;
@@ -168,7 +167,7 @@ public final class ManagerProcess implements AutoCloseable {
                 config,
                 NanoClock.system(),
                 InstantSource.system(),
-                BootIdSource.system().bootId(),
+                config.bootIds().bootId(),
                 new SimpleMeterRegistry());
     }
 

@@ -10,6 +10,7 @@ import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.operation.DriverLimits;
 import io.ringkv.manager.placement.OperationLimits;
 import io.ringkv.manager.roster.RosterLimits;
+import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.rpc.support.EventLoops;
@@ -205,7 +206,8 @@ public final class ManagerSettings {
             ELECTION_TIMEOUT_MAX,
             FREE_SPACE_MIN,
             STOP_TIMEOUT,
-            EVENT_LOOP_THREADS);
+            EVENT_LOOP_THREADS,
+            ProcessSettings.BOOT_ID_FILE);
 
     private ManagerSettings() {}
 
@@ -225,6 +227,7 @@ public final class ManagerSettings {
         String advertise = config.get(ADVERTISE_HOST);
         return new ManagerConfig(
                 config.get(DATA),
+                BootIdSource.of(config.get(ProcessSettings.BOOT_ID_FILE)),
                 config.get(LABEL),
                 config.get(JOIN).stream().map(HostPort::parse).toList(),
                 listen,
