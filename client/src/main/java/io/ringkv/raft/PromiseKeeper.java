@@ -1,6 +1,7 @@
 package io.ringkv.raft;
 
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -130,18 +131,34 @@ final class PromiseKeeper implements ServerInterceptor {
             private @Nullable KeptMember elects;
 
             private boolean isRefused;
-            private boolean isFirst = true;
+
+            /** From then on Ratis may be answering, also while the group is closed. */
+            private boolean metOpenGroup;
+
+            /** Why the call ends with this message; null if it does not. */
+            private @Nullable String refusalOf(Q message) {
+                if (isForAnother(message)) {
+                    return "another member is meant";
+                }
+                KeptMember kept = !metOpenGroup && message instanceof AppendEntriesRequestProto request
+                        ? of(request.getServerRequest())
+                        : null;
+                if (kept == null) {
+                    return null;
+                }
+                metOpenGroup = kept.member.isOpen();
+                return metOpenGroup ? null : "the group is not open";
+            }
 
             @Override
             public void onMessage(Q message) {
                 if (isRefused) {
                     return;
                 }
-                String refusal = refusalOf(message, isFirst);
-                isFirst = false;
+                String refusal = refusalOf(message);
                 if (refusal != null) {
                     isRefused = true;
-                    call.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());
+                    answers.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());
                     return;
                 }
                 KeptMember bound = null;
@@ -170,20 +187,6 @@ final class PromiseKeeper implements ServerInterceptor {
                 }
             }
         };
-    }
-
-    /**
-     * Why a call ends with this message; null if it does not.
-     *
-     * @param isFirst of its call: after others Ratis may be answering, and the call is not ours to end
-     */
-    private @Nullable String refusalOf(Object message, boolean isFirst) {
-        if (isForAnother(message)) {
-            return "another member is meant";
-        }
-        KeptMember kept =
-                isFirst && message instanceof AppendEntriesRequestProto request ? of(request.getServerRequest()) : null;
-        return kept == null || kept.member.isOpen() ? null : "the group is not open";
     }
 
     private boolean isForAnother(Object message) {
@@ -239,8 +242,18 @@ final class PromiseKeeper implements ServerInterceptor {
         /** The request that is answered; there is one in a call for a vote. */
         private volatile @Nullable RequestVoteRequestProto asked;
 
+        private final AtomicBoolean isClosed = new AtomicBoolean();
+
         Answers(ServerCall<Q, R> call) {
             super(call);
+        }
+
+        /** Both Ratis and this keeper may have a reason; gRPC takes a second one for an error. */
+        @Override
+        public void close(Status status, Metadata trailers) {
+            if (isClosed.compareAndSet(false, true)) {
+                super.close(status, trailers);
+            }
         }
 
         @Override

@@ -61,7 +61,6 @@ class PromiseKeeperTest {
         PromiseKeeper keeper = new PromiseKeeper(RaftIds.peer(1));
         RaftGroupId group = RaftGroupId.randomId();
         Opening member = new Opening();
-        keeper.keep(group, PromiseFile.open(directory, new RaftMeta(1, RaftMeta.NOBODY)), member, false);
         AppendEntriesRequestProto heartbeat = AppendEntriesRequestProto.newBuilder()
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setReplyId(RaftIds.peer(1).toByteString())
@@ -69,6 +68,9 @@ class PromiseKeeperTest {
                 .build();
 
         Appends early = new Appends(keeper);
+        // Of a group that it does not know Ratis drops a heartbeat, and keeps the stream.
+        early.listener.onMessage(heartbeat);
+        keeper.keep(group, PromiseFile.open(directory, new RaftMeta(1, RaftMeta.NOBODY)), member, false);
         early.listener.onMessage(heartbeat);
         member.isOpen = true;
         early.listener.onMessage(heartbeat);
@@ -77,7 +79,7 @@ class PromiseKeeperTest {
         member.isOpen = false;
         later.listener.onMessage(heartbeat);
 
-        assertThat(early.happened).containsExactly("ended UNAVAILABLE");
+        assertThat(early.happened).containsExactly("let in", "ended UNAVAILABLE");
         assertThat(later.happened).containsExactly("let in", "let in");
         keeper.releaseAll();
     }
