@@ -40,11 +40,7 @@ import org.jspecify.annotations.Nullable;
  *       leaving it (Ratis: {@code RaftServerImpl#appendEntriesAsync}). A thread that is held up between the two would acknowledge
  *       an entry of a former leader after a vote for the next one, which does not have it; or put entries out of order.
  *   <li>It lets no leader say more than it knows (see {@link LeaderCommit}).
- *   <li>It refuses what is meant for another member. Ratis does not compare (Ratis: {@code RaftServerImpl#appendEntriesAsync}, {@code
- *       GrpcLogAppender}): a server that was started at the address of a dead one would acknowledge entries in its place.
- *   <li>It refuses entries and heartbeats for a group that is being opened. Ratis keeps them waiting, and fails each with an error in
- *       the log when it has read its files (Ratis: {@code RaftServerProxy#appendEntriesAsync}); a leader that hears nothing sends one
- *       more for each write. One that is refused waits before it tries again.
+ *   <li>It ends calls that Ratis is not to see (see {@link CallAdmission}).
  * </ul>
  */
 final class PromiseKeeper implements ServerInterceptor {
@@ -130,32 +126,15 @@ final class PromiseKeeper implements ServerInterceptor {
             /** Of a call with one request, which is carried out when the caller has said all. */
             private @Nullable KeptMember elects;
 
+            private final CallAdmission admission = new CallAdmission(self, PromiseKeeper.this::of);
             private boolean isRefused;
-
-            /** From then on Ratis may be answering, also while the group is closed. */
-            private boolean metOpenGroup;
-
-            /** Why the call ends with this message; null if it does not. */
-            private @Nullable String refusalOf(Q message) {
-                if (isForAnother(message)) {
-                    return "another member is meant";
-                }
-                KeptMember kept = !metOpenGroup && message instanceof AppendEntriesRequestProto request
-                        ? of(request.getServerRequest())
-                        : null;
-                if (kept == null) {
-                    return null;
-                }
-                metOpenGroup = kept.member.isOpen();
-                return metOpenGroup ? null : "the group is not open";
-            }
 
             @Override
             public void onMessage(Q message) {
                 if (isRefused) {
                     return;
                 }
-                String refusal = refusalOf(message);
+                String refusal = admission.refusalOf(message);
                 if (refusal != null) {
                     isRefused = true;
                     answers.close(Status.UNAVAILABLE.withDescription(refusal), new Metadata());
@@ -187,22 +166,6 @@ final class PromiseKeeper implements ServerInterceptor {
                 }
             }
         };
-    }
-
-    private boolean isForAnother(Object message) {
-        RaftRpcRequestProto header;
-        if (message instanceof AppendEntriesRequestProto request) {
-            header = request.getServerRequest();
-        } else if (message instanceof InstallSnapshotRequestProto request) {
-            header = request.getServerRequest();
-        } else if (message instanceof RequestVoteRequestProto request) {
-            header = request.getServerRequest();
-        } else if (message instanceof StartLeaderElectionRequestProto request) {
-            header = request.getServerRequest();
-        } else {
-            return false;
-        }
-        return !header.getReplyId().equals(self);
     }
 
     @SuppressWarnings("unchecked") // a message is replaced by one of its type
