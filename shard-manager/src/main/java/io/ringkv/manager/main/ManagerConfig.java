@@ -100,6 +100,11 @@ public record ManagerConfig(
         return with(copy -> copy.label = newLabel);
     }
 
+    /** The same on a host whose runs are told apart in another way. */
+    public ManagerConfig withBootIds(BootIdSource source) {
+        return with(copy -> copy.bootIds = source);
+    }
+
     /** The same with other ports. */
     public ManagerConfig withPorts(int client, int peer, int raft) {
         return with(copy -> copy.ports = new Ports(client, peer, raft));
@@ -147,6 +152,7 @@ public record ManagerConfig(
     /** A configuration of which parts that may be other ones are exchanged. */
     private static final class Copy {
         private final ManagerConfig original;
+        private BootIdSource bootIds;
         private String label;
         private List<HostPort> join;
         private Ports ports;
@@ -159,6 +165,7 @@ public record ManagerConfig(
 
         Copy(ManagerConfig original) {
             this.original = original;
+            this.bootIds = original.bootIds;
             this.label = original.label;
             this.join = original.join;
             this.ports = original.ports;
@@ -173,7 +180,7 @@ public record ManagerConfig(
         ManagerConfig toConfig() {
             return new ManagerConfig(
                     original.dataDirectory,
-                    original.bootIds,
+                    bootIds,
                     label,
                     join,
                     original.listenHost,

@@ -87,8 +87,7 @@ public final class ManagerProcess implements AutoCloseable {
     private volatile boolean stopsInOrder;
     private volatile @Nullable ManagerRecord address;
 
-    private ManagerProcess(
-            ManagerConfig config, NanoClock clock, InstantSource wallClock, String bootId, Closing closing)
+    private ManagerProcess(ManagerConfig config, NanoClock clock, InstantSource wallClock, Closing closing)
             throws IOException {
         this.config = config;
         this.closing = closing;
@@ -106,7 +105,7 @@ public final class ManagerProcess implements AutoCloseable {
         if (known == null) {
             ProcessSettings.checkReachableFrom(config.join(), "manager", config.advertiseHost());
         }
-        RunMarker marker = RunMarker.look(directory.path(), bootId);
+        RunMarker marker = RunMarker.look(directory.path(), config.bootIds().bootId());
         Ports ports = config.ports()
                 .keeping(
                         config.advertiseHost(),
@@ -163,12 +162,7 @@ public final class ManagerProcess implements AutoCloseable {
      *     {@code DATA_DIRECTORY_FOREIGN}, {@code DATA_DIRECTORY_UNREADABLE}, {@code ADDRESS_CHANGED}
      */
     public static ManagerProcess start(ManagerConfig config) {
-        return start(
-                config,
-                NanoClock.system(),
-                InstantSource.system(),
-                config.bootIds().bootId(),
-                new SimpleMeterRegistry());
+        return start(config, NanoClock.system(), InstantSource.system(), new SimpleMeterRegistry());
     }
 
     /**
@@ -176,14 +170,13 @@ public final class ManagerProcess implements AutoCloseable {
      *
      * @param clock measures
      * @param wallClock time of day, for the log
-     * @param bootId which run of the host's operating system this is; empty if unknown
      * @param registry where this manager's gauges are added
      */
     public static ManagerProcess start(
-            ManagerConfig config, NanoClock clock, InstantSource wallClock, String bootId, MeterRegistry registry) {
+            ManagerConfig config, NanoClock clock, InstantSource wallClock, MeterRegistry registry) {
         Closing closing = new Closing();
         try {
-            ManagerProcess process = new ManagerProcess(config, clock, wallClock, bootId, closing);
+            ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);
             ManagerMetrics.bind(registry, process.raft);
             ManagerRecord self = process.self();
             LOG.info(

@@ -114,7 +114,6 @@ class ManagerProcessIT {
                 config(),
                 NanoClock.system(),
                 () -> Instant.ofEpochMilli(wallMillis.get()),
-                "boot1",
                 new SimpleMeterRegistry())) {
             bootstrap(process);
             wallMillis.set(today - TimeUnit.DAYS.toMillis(400));
@@ -155,7 +154,7 @@ class ManagerProcessIT {
     void measuresItself() {
         SimpleMeterRegistry registry = new SimpleMeterRegistry();
         try (ManagerProcess process =
-                ManagerProcess.start(config(), NanoClock.system(), InstantSource.system(), "boot1", registry)) {
+                ManagerProcess.start(config(), NanoClock.system(), InstantSource.system(), registry)) {
             assertThat(registry.get("ringkv_manager_is_leader").gauge().value()).isZero();
             bootstrap(process);
             awaitLeader(process);
@@ -179,8 +178,7 @@ class ManagerProcessIT {
     }
 
     private static ManagerProcess start(ManagerConfig config, String bootId) {
-        return ManagerProcess.start(
-                config, NanoClock.system(), InstantSource.system(), bootId, new SimpleMeterRegistry());
+        return ManagerProcess.start(config.withBootIds(() -> bootId));
     }
 
     private ManagerConfig config() {
