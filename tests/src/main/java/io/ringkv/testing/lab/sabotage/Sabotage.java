@@ -64,8 +64,13 @@ public enum Sabotage {
             return snapshots(engine -> SnapshotEdit.onLoading(engine, SnapshotEdit.Contents::withoutSessions));
         }
     },
-    /** Answers before the majority has it. */
-    EARLY_ANSWER("a leader answers writes before they are committed", runs(SET, "kill", 40)) {
+    /**
+     * Answers before the majority has it. A kill shows that only if it falls into the moment before an entry is sent; a leader
+     * that is cut off goes on answering until it notices, and the others go on without all of that.
+     */
+    EARLY_ANSWER(
+            "a leader answers writes before they are committed",
+            runs(SET, "partition", 100).withTargets(Target.LEADER).withRate(200)) {
         @Override
         public ServerParts server(String label) {
             return new EarlyAnswers();
