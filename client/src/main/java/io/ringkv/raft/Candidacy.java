@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
@@ -11,6 +12,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.LeaderElectionManagementRequest;
+import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionInfo;
@@ -24,8 +26,14 @@ import org.slf4j.LoggerFactory;
 /**
  * The part of one member in elections, where it is not that of every voter. Thread-safe.
  *
- * <p>There are two reasons not to stand for election, and one switch in Ratis for both: a replica has failed and must not lead
- * as long as it is open, or it does not know yet that it is a voter. The end of the second must not end the first.
+ * <p>There are three reasons not to stand for election, and one switch in Ratis for all: a replica has failed and must not lead
+ * as long as it is open, it does not know yet that it is a voter, or it replays its log. The end of one must not end another.
+ * None of them keeps a member from voting.
+ *
+ * <p><b>A member that replays.</b> One that was started again has all entries long before it has applied them, and wins an election
+ * as easily as any other; but a leader answers nothing until it has applied all. So it leaves the election to others until it is
+ * nearly done. That keeps no group without a leader: what counts is committed already, and is applied without one. Where only this
+ * member can win, the group waits for its replay either way.
  *
  * <p><b>Voters that were never told.</b> Ratis lets a member that was prepared to become a voter begin when a leader says so
  * (Ratis: {@code RaftServerImpl#appendEntriesAsync}). A leader that told others of the new voter and then died for good can say
@@ -47,12 +55,19 @@ final class Candidacy {
     /** A division has a handful. */
     private static final int MOST_THREADS = 256;
 
+    /** So many entries are applied in less than an election takes, and a follower that keeps up is never so far behind. */
+    static final long MOST_UNAPPLIED = 500;
+
     private final RaftServer server;
     private final RaftServer.Division division;
     private final long absentAt;
-    // Both written under this, and the requests that follow from them made in their order.
-    private boolean ended;
+    // All written under this, and each change is followed by setSwitch.
+    private volatile boolean ended;
     private volatile boolean untold;
+    private volatile boolean replays;
+
+    /** The last request to Ratis. Guarded by this. */
+    private CompletableFuture<Void> switching = CompletableFuture.completedFuture(null);
 
     /** One at a time: it may wait for a disk that hangs. */
     private final AtomicBoolean isFollowing = new AtomicBoolean();
@@ -73,7 +88,9 @@ final class Candidacy {
      */
     synchronized CompletableFuture<Void> end() {
         ended = true;
-        return isEndTaken ? CompletableFuture.completedFuture(null) : pause().thenRun(() -> isEndTaken = true);
+        return isEndTaken
+                ? CompletableFuture.completedFuture(null)
+                : setSwitch().thenRun(() -> isEndTaken = true);
     }
 
     /**
@@ -101,13 +118,14 @@ final class Candidacy {
         // LeaderElection#askForVotes).
         synchronized (this) {
             untold = true;
-            logFailure(pause());
+            logFailure(setSwitch());
         }
     }
 
     /**
-     * Lets a candidate stand again that has ceased to. It does when it cannot write its next term, as on a full disk, and waits for a
-     * leader then (Ratis: {@code LeaderElection#runImpl}); if that happens to most voters, there will never be one.
+     * Lets a candidate stand again that has ceased to. It does when it cannot write its next term, as on a full disk (Ratis:
+     * {@code LeaderElection#runImpl}), or when its turn came while it was not to stand (Ratis: {@code
+     * RoleInfo#startLeaderElection}), and waits for a leader then; there may never be one without it.
      *
      * <p>Nothing is written for that, and no term raised: the member comes to stand by itself when it hears nobody.
      */
@@ -122,16 +140,31 @@ final class Candidacy {
     }
 
     private void standAgainNow() {
-        if (division.getInfo().getCurrentRole() == RaftPeerRole.CANDIDATE && !isStanding()) {
+        if (isFree() && isIdleCandidate()) {
             RaftPeerId self = division.getId();
-            RaftPeerId other = division.getRaftConf().getCurrentPeers().stream()
-                    .map(RaftPeer::getId)
+            // One that was kept from standing still knows the leader of this term, and believes no other.
+            RaftPeerId other = Stream.concat(
+                            Stream.ofNullable(division.getInfo().getLeaderId()),
+                            division.getRaftConf().getCurrentPeers().stream().map(RaftPeer::getId))
                     .filter(peer -> !peer.equals(self))
                     .findFirst()
                     .orElse(self);
             long term = division.getInfo().getCurrentTerm();
             LOG.warn("event=candidate-stands-again member={} term={}", division.getMemberId(), term);
             boolean unused = follow(other, term);
+        }
+    }
+
+    /** Whether it seems to be a candidate that was kept from standing: one that stands forgets its leader. Waits for nothing. */
+    boolean hasMissedItsTurn() {
+        DivisionInfo info = division.getInfo();
+        return info.getCurrentRole() == RaftPeerRole.CANDIDATE && info.getLeaderId() != null;
+    }
+
+    /** Ratis changes the role and begins the election under this monitor (Ratis: {@code RaftServerImpl#changeToCandidate}). */
+    private boolean isIdleCandidate() {
+        synchronized (division) {
+            return division.getInfo().getCurrentRole() == RaftPeerRole.CANDIDATE && !isStanding();
         }
     }
 
@@ -169,21 +202,56 @@ final class Candidacy {
      * next to nothing when nothing follows, and may be called with each message of a leader.
      */
     void isTold() {
+        lookAtReplay();
         if (!untold) {
             return;
         }
         synchronized (this) {
-            if (untold && !ended) {
-                logFailure(ask(LeaderElectionManagementRequest.newResume(
-                        CLIENT, division.getId(), division.getGroup().getGroupId(), 0)));
-            }
             untold = false;
+            logFailure(setSwitch());
         }
     }
 
-    private CompletableFuture<Void> pause() {
-        return ask(LeaderElectionManagementRequest.newPause(
-                CLIENT, division.getId(), division.getGroup().getGroupId(), 0));
+    /** Keeps the member from standing while it has much to apply, and no longer. To be called often; waits for nothing. */
+    void lookAtReplay() {
+        if (hasMuchToApply() == replays) {
+            return;
+        }
+        synchronized (this) {
+            replays = hasMuchToApply();
+            logFailure(setSwitch());
+        }
+    }
+
+    /** Whether the member may stand, and Ratis has been told so. */
+    synchronized boolean isFree() {
+        return mayStand() && switching.isDone();
+    }
+
+    private boolean hasMuchToApply() {
+        DivisionInfo info = division.getInfo();
+        return info.getLifeCycleState() == LifeCycle.State.RUNNING
+                && division.getRaftLog().getLastCommittedIndex() - info.getLastAppliedIndex() > MOST_UNAPPLIED;
+    }
+
+    private boolean mayStand() {
+        return !ended && !untold && !replays;
+    }
+
+    /**
+     * Tells Ratis whether the member may stand. It carries such requests out on a pool, in any order (Ratis: {@code
+     * RaftServerImpl#executeSubmitServerRequestAsync}); so each waits for the one before, and says what holds by then.
+     */
+    private synchronized CompletableFuture<Void> setSwitch() {
+        RaftPeerId self = division.getId();
+        RaftGroupId group = division.getMemberId().getGroupId();
+        switching = switching
+                .exceptionally(failure -> null)
+                .thenCompose(before -> ask(
+                        mayStand()
+                                ? LeaderElectionManagementRequest.newResume(CLIENT, self, group, 0)
+                                : LeaderElectionManagementRequest.newPause(CLIENT, self, group, 0)));
+        return switching;
     }
 
     private CompletableFuture<Void> ask(LeaderElectionManagementRequest request) {

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *       reached by a new connection, gets one. So does who answers, but has taken no entry for long although there are some: heartbeats
  *       have a connection of their own, and a firewall may have forgotten the other one.
  *   <li>A connection that calls without answer pile up on is made anew ({@link UnansweredCalls}).
- *   <li>A candidate that could not write its term stands again ({@link Candidacy#standAgain}).
+ *   <li>A candidate that could not write its term, or has done with its replay, stands again ({@link Candidacy#standAgain}).
  *   <li>A log that takes nothing for a minute, as its disk hangs, counts as one that cannot be written ({@link WriteProgress}).
  * </ul>
  *
@@ -157,13 +157,15 @@ final class RaftWatch implements AutoCloseable {
             DivisionState state = division.state();
             Looks before = looks.computeIfAbsent(division, first -> new Looks());
             lookAtDisk(division, before.writes);
+            division.candidacy().lookAtReplay();
             if (state.running() && state.leader()) {
                 before.withoutLeader = 0;
                 lookAtLeader(division, state, before, seen);
             } else {
                 boolean isLed = state.leaderHint() != 0 || !state.running();
                 before.withoutLeader = isLed ? 0 : before.withoutLeader + 1;
-                if (before.withoutLeader % LOOKS_BEFORE_STANDING_AGAIN == LOOKS_BEFORE_STANDING_AGAIN - 1) {
+                if (division.candidacy().hasMissedItsTurn()
+                        || before.withoutLeader % LOOKS_BEFORE_STANDING_AGAIN == LOOKS_BEFORE_STANDING_AGAIN - 1) {
                     aid(division.candidacy()::standAgain);
                 }
             }

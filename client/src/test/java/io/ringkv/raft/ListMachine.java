@@ -25,6 +25,9 @@ final class ListMachine extends LogStateMachine {
     /** Open while the disk hangs: nothing is written through. */
     volatile CountDownLatch hanging = new CountDownLatch(0);
 
+    /** Open while nothing is applied, as in a replay that takes long. */
+    volatile CountDownLatch replaying = new CountDownLatch(0);
+
     /** Whether whoever looks after it would have thought that nobody puts a received snapshot in place, while it was done. */
     volatile boolean wasPausedWhileLoading;
 
@@ -61,6 +64,11 @@ final class ListMachine extends LogStateMachine {
         String value = new String(entry, StandardCharsets.UTF_8);
         if (value.equals("fail")) {
             throw new IllegalStateException("cannot apply this");
+        }
+        try {
+            replaying.await();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
         }
         values.add(value);
         return position + " " + value;
