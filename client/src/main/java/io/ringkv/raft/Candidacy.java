@@ -62,12 +62,15 @@ final class Candidacy {
     private final RaftServer.Division division;
     private final long absentAt;
     // All written under this, and each change is followed by setSwitch.
-    private volatile boolean ended;
+    private boolean ended;
     private volatile boolean untold;
     private volatile boolean replays;
 
-    /** The last request to Ratis. Guarded by this. */
-    private CompletableFuture<Void> switching = CompletableFuture.completedFuture(null);
+    /** Ratis has not taken the last request to set its switch. */
+    private volatile boolean isSwitchInDoubt;
+
+    /** A replay has ended, and nobody has looked since whether the member waits as a candidate. */
+    private final AtomicBoolean hasReplayed = new AtomicBoolean();
 
     /** One at a time: it may wait for a disk that hangs. */
     private final AtomicBoolean isFollowing = new AtomicBoolean();
@@ -140,7 +143,9 @@ final class Candidacy {
     }
 
     private void standAgainNow() {
-        if (isFree() && isIdleCandidate()) {
+        // First: if the term rises meanwhile, the heartbeat is refused, and names no wrong leader for the new one.
+        long term = division.getInfo().getCurrentTerm();
+        if (mayStand() && isIdleCandidate()) {
             RaftPeerId self = division.getId();
             // One that was kept from standing still knows the leader of this term, and believes no other.
             RaftPeerId other = Stream.concat(
@@ -149,16 +154,19 @@ final class Candidacy {
                     .filter(peer -> !peer.equals(self))
                     .findFirst()
                     .orElse(self);
-            long term = division.getInfo().getCurrentTerm();
             LOG.warn("event=candidate-stands-again member={} term={}", division.getMemberId(), term);
             boolean unused = follow(other, term);
         }
     }
 
-    /** Whether it seems to be a candidate that was kept from standing: one that stands forgets its leader. Waits for nothing. */
+    /**
+     * Whether it seems to be a candidate that was kept from standing. One that stands forgets its leader; but so does one that has
+     * voted, so the end of a replay counts too, once. Waits for nothing.
+     */
     boolean hasMissedItsTurn() {
         DivisionInfo info = division.getInfo();
-        return info.getCurrentRole() == RaftPeerRole.CANDIDATE && info.getLeaderId() != null;
+        return info.getCurrentRole() == RaftPeerRole.CANDIDATE
+                && (hasReplayed.getAndSet(false) || info.getLeaderId() != null);
     }
 
     /** Ratis changes the role and begins the election under this monitor (Ratis: {@code RaftServerImpl#changeToCandidate}). */
@@ -212,46 +220,41 @@ final class Candidacy {
         }
     }
 
-    /** Keeps the member from standing while it has much to apply, and no longer. To be called often; waits for nothing. */
+    /** Keeps the member from standing while it has much to apply, and no longer. To be called often; waits for no disk. */
     void lookAtReplay() {
-        if (hasMuchToApply() == replays) {
+        if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING
+                || (hasMuchToApply() == replays && !isSwitchInDoubt)) {
             return;
         }
         synchronized (this) {
             replays = hasMuchToApply();
             logFailure(setSwitch());
+            hasReplayed.set(!replays);
         }
     }
 
-    /** Whether the member may stand, and Ratis has been told so. */
-    synchronized boolean isFree() {
-        return mayStand() && switching.isDone();
-    }
-
     private boolean hasMuchToApply() {
-        DivisionInfo info = division.getInfo();
-        return info.getLifeCycleState() == LifeCycle.State.RUNNING
-                && division.getRaftLog().getLastCommittedIndex() - info.getLastAppliedIndex() > MOST_UNAPPLIED;
+        return division.getRaftLog().getLastCommittedIndex()
+                        - division.getInfo().getLastAppliedIndex()
+                > MOST_UNAPPLIED;
     }
 
-    private boolean mayStand() {
+    /** Whether nothing keeps the member from standing. */
+    synchronized boolean mayStand() {
         return !ended && !untold && !replays;
     }
 
     /**
-     * Tells Ratis whether the member may stand. It carries such requests out on a pool, in any order (Ratis: {@code
-     * RaftServerImpl#executeSubmitServerRequestAsync}); so each waits for the one before, and says what holds by then.
+     * Tells Ratis whether the member may stand. To be called under this: the request is carried out before the call returns (Ratis:
+     * {@code RaftServerImpl#executeSubmitServerRequestAsync}), so the last one says what holds.
      */
-    private synchronized CompletableFuture<Void> setSwitch() {
+    private CompletableFuture<Void> setSwitch() {
         RaftPeerId self = division.getId();
         RaftGroupId group = division.getMemberId().getGroupId();
-        switching = switching
-                .exceptionally(failure -> null)
-                .thenCompose(before -> ask(
-                        mayStand()
-                                ? LeaderElectionManagementRequest.newResume(CLIENT, self, group, 0)
-                                : LeaderElectionManagementRequest.newPause(CLIENT, self, group, 0)));
-        return switching;
+        return ask(mayStand()
+                        ? LeaderElectionManagementRequest.newResume(CLIENT, self, group, 0)
+                        : LeaderElectionManagementRequest.newPause(CLIENT, self, group, 0))
+                .whenComplete((done, failure) -> isSwitchInDoubt = failure != null);
     }
 
     private CompletableFuture<Void> ask(LeaderElectionManagementRequest request) {

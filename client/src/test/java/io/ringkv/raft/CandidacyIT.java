@@ -26,6 +26,8 @@ class CandidacyIT {
      */
     @Test
     void standsOnlyWhenItHasReplayedItsLog() throws IOException {
+        // The first leader has to stay, also on a busy machine.
+        nodes.tuning = settings -> settings.withElectionTimeoutMillis(1_500, 2_000);
         nodes.startThree(group);
         long first = nodes.idOf(nodes.awaitLeader(group));
         long replaying = first % 3 + 1;
@@ -38,7 +40,7 @@ class CandidacyIT {
             nodes.write(group, "last");
             long committed = nodes.division(first, group).state().commitIndex();
             await("a member that has all", () -> member.state().commitIndex() >= committed);
-            await("a member that knows of its replay", () -> !member.candidacy().isFree());
+            await("a member that knows of its replay", () -> !member.candidacy().mayStand());
             long term = member.state().term();
 
             get(nodes.node(first).close(group, false));
