@@ -65,11 +65,7 @@ final class ListMachine extends LogStateMachine {
         if (value.equals("fail")) {
             throw new IllegalStateException("cannot apply this");
         }
-        try {
-            replaying.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
+        waitFor(replaying);
         values.add(value);
         return position + " " + value;
     }
@@ -78,14 +74,17 @@ final class ListMachine extends LogStateMachine {
     @Override
     public CompletableFuture<Void> flush(long index) {
         waiting.incrementAndGet();
+        waitFor(hanging);
+        waiting.decrementAndGet();
+        return super.flush(index);
+    }
+
+    private static void waitFor(CountDownLatch end) {
         try {
-            hanging.await();
+            end.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-        } finally {
-            waiting.decrementAndGet();
         }
-        return super.flush(index);
     }
 
     @Override

@@ -7,9 +7,9 @@ import io.ringkv.testing.lab.nemesis.FaultKind;
 import io.ringkv.testing.lab.nemesis.FaultSchedule;
 import io.ringkv.testing.lab.nemesis.Target;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** That a sabotage is seen must not be a matter of the seed. */
@@ -25,9 +25,7 @@ final class StandardRunTest {
     @Test
     void cutsOffALeaderThatAnswersEarlyUntilAnotherIsElected() {
         StandardRun run = Sabotage.EARLY_ANSWER.run();
-        List<FaultKind> kinds = Stream.of(FaultKind.values())
-                .filter(kind -> kind.toString().equals(run.nemesis()))
-                .toList();
+        List<FaultKind> kinds = List.of(Objects.requireNonNull(FaultKind.named(run.nemesis()), "nemesis"));
 
         for (long seed = 0; seed < SEEDS; seed++) {
             List<Fault> faults = FaultSchedule.plan(
