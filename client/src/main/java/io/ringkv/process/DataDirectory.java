@@ -2,8 +2,8 @@ package io.ringkv.process;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.DirectoryLock;
-import io.ringkv.raft.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;

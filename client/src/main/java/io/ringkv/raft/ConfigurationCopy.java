@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

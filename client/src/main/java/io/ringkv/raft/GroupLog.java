@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import java.io.FileNotFoundException;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

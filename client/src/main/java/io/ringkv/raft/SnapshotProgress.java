@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.ringkv.raft;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.ringkv.client.Awaiting;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import java.io.IOException;
 import java.io.UncheckedIOException;

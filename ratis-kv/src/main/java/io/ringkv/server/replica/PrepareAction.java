@@ -1,7 +1,7 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.raft.GroupDirectory;
 import io.ringkv.rpc.PrepareReplica;
 import java.io.IOException;

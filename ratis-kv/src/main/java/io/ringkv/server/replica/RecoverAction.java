@@ -1,9 +1,9 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.raft.GroupDirectory;
 import io.ringkv.raft.RaftMember;
 import io.ringkv.rpc.RecoverReplica;

@@ -1,8 +1,8 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.raft.GroupDirectory;
 import io.ringkv.raft.LostTail;
 import io.ringkv.raft.LostTermAndVote;

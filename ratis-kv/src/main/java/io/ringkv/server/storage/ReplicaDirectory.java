@@ -1,5 +1,6 @@
 package io.ringkv.server.storage;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardState;
@@ -113,7 +114,7 @@ public final class ReplicaDirectory {
     /** Writes the marker for a store that was just closed in good order. */
     public void writeMarker(String bootId, Position position, Path store, ShardState state, byte[] configuration)
             throws IOException {
-        DurableFiles.forceDirectoryOf(store);
+        DurableFiles.forceDirectory(directory);
         CleanMarker written = new CleanMarker(
                 bootId,
                 position,
@@ -122,7 +123,7 @@ public final class ReplicaDirectory {
                 checksum(store),
                 state,
                 configuration);
-        DurableFiles.write(marker, written.encode());
+        DurableFiles.replace(marker, written.encode());
         markerMayExist = true;
     }
 

@@ -95,7 +95,7 @@ final class CrashingEngine {
         SnapshotFile newest = null;
         for (Path file : snapshots()) {
             String name = file.getFileName().toString();
-            if (name.endsWith(".tmp")) {
+            if (name.endsWith(".new")) {
                 Files.delete(file);
                 continue;
             }

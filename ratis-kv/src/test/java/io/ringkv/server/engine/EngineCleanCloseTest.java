@@ -191,7 +191,7 @@ class EngineCleanCloseTest {
     void openingRemovesWhatEarlierLivesLeft() throws Exception {
         fixture.engine.close();
         Files.writeString(fixture.store.resolve("store-77"), "left by a crash");
-        Files.writeString(fixture.store.resolve("clean.tmp"), "half a marker");
+        Files.writeString(fixture.store.resolve("clean.new"), "half a marker");
         fixture.engine = fixture.open(position -> true);
         assertThat(ReplicaEngineContract.files(fixture.store)).hasSize(2);
         fixture.assertEqualsModel();

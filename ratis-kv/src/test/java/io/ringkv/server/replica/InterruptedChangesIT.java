@@ -4,9 +4,9 @@ import static io.ringkv.server.replica.Hosts.await;
 import static io.ringkv.server.replica.Hosts.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.raft.GroupDirectory;
 import io.ringkv.raft.SnapshotSchedule;
 import io.ringkv.rpc.Instruction;

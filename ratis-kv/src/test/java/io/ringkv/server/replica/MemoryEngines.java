@@ -1,12 +1,12 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.rpc.CreateShardOp;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.server.engine.EngineFailedException;

@@ -2,9 +2,9 @@ package io.ringkv.manager.identity;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.process.DataDirectory;
-import io.ringkv.raft.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

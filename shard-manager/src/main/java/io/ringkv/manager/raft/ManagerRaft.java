@@ -2,6 +2,7 @@ package io.ringkv.manager.raft;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -15,7 +16,6 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.raft.DivisionState;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.GroupDirectory;
 import io.ringkv.raft.LostTail;

@@ -1,5 +1,6 @@
 package io.ringkv.manager.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.log.EntryCodec;
 import io.ringkv.manager.log.SnapshotCodec;
@@ -11,7 +12,6 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.EventText;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.RecordedEvent;
-import io.ringkv.raft.DurableFiles;
 import io.ringkv.raft.GroupDirectory;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.LogStateMachine;

@@ -1,5 +1,6 @@
 package io.ringkv.server.storage.snapshot;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.shard.ClientSession;
@@ -9,7 +10,6 @@ import io.ringkv.server.shard.SessionCodec;
 import io.ringkv.server.shard.SessionTable;
 import io.ringkv.server.shard.ShardMetaCodec;
 import io.ringkv.server.shard.ShardState;
-import io.ringkv.server.storage.DurableFiles;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

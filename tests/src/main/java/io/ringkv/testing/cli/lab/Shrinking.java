@@ -2,7 +2,7 @@ package io.ringkv.testing.cli.lab;
 
 import io.ringkv.cli.Console;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.raft.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.testing.lab.check.CheckResult;
 import io.ringkv.testing.lab.check.Verdict;
 import io.ringkv.testing.lab.check.Violation;

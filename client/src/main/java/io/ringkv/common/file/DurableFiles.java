@@ -1,4 +1,4 @@
-package io.ringkv.raft;
+package io.ringkv.common.file;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -22,12 +22,17 @@ public final class DurableFiles {
 
     private DurableFiles() {}
 
+    /** Name of a file while it is being written; no reader looks for it. */
+    public static Path temporary(Path file) {
+        return file.resolveSibling(file.getFileName() + ".new");
+    }
+
     /**
      * Replaces a file: after the call the new bytes are found even after a loss of power, and at no moment anything but
      * the old or the new bytes.
      */
     public static void replace(Path file, byte[] bytes) throws IOException {
-        Path temporary = file.resolveSibling(file.getFileName() + ".new");
+        Path temporary = temporary(file);
         try (FileChannel channel = FileChannel.open(
                 temporary, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
             ByteBuffer buffer = ByteBuffer.wrap(bytes);
@@ -36,8 +41,20 @@ public final class DurableFiles {
             }
             channel.force(true);
         }
+        publish(temporary, file);
+    }
+
+    /** Gives a written and forced file its name in the same directory, replacing what has it, and makes that durable. */
+    public static void publish(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         forceDirectory(parentOf(file));
+    }
+
+    /** Removes a file durably; nothing happens when there is none. */
+    public static void delete(Path file) throws IOException {
+        if (Files.deleteIfExists(file)) {
+            forceDirectory(parentOf(file));
+        }
     }
 
     /** Makes a directory and all that lead to it, and their entries durable. */
@@ -71,7 +88,7 @@ public final class DurableFiles {
      * pages for written then that never got to the disk, and gives them to whoever reads them, until the power fails (Rebello et al.,
      * Can Applications Recover from fsync Failures?, USENIX ATC 2020).
      */
-    static void writeAgain(Path file) throws IOException {
+    public static void writeAgain(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {
             ByteBuffer buffer = ByteBuffer.allocate(COPIED_AT_ONCE);
             long position = 0;
