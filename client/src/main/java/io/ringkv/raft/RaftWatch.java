@@ -50,9 +50,6 @@ final class RaftWatch implements AutoCloseable {
     /** To step down ends a copy to a new member, which may have taken hours. */
     private static final int LOOKS_WITHOUT_COMMIT_WHILE_COPYING = 60;
 
-    /** While a member makes the end of a snapshot durable it answers nothing, for up to 40 s (see {@link RatisSettings}). */
-    private static final long SILENT_WITH_SNAPSHOT_MILLIS = 60_000;
-
     private static final long PATIENCE_MILLIS = 3_000;
     private static final long HAND_OVER_MILLIS = 2_000;
     private static final int REACH_MILLIS = 1_000;
@@ -109,6 +106,7 @@ final class RaftWatch implements AutoCloseable {
     private static final class Looks {
         private final CommitProgress commits = new CommitProgress();
         private final WriteProgress writes = new WriteProgress();
+        private SnapshotReceivers receivers = new SnapshotReceivers(LOOK_MILLIS);
         private Map<Long, Long> matches = Map.of();
         private int withoutLeader;
     }
@@ -162,6 +160,7 @@ final class RaftWatch implements AutoCloseable {
                 before.withoutLeader = 0;
                 lookAtLeader(division, state, before, seen);
             } else {
+                before.receivers = new SnapshotReceivers(LOOK_MILLIS);
                 boolean isLed = state.leaderHint() != 0 || !state.running();
                 before.withoutLeader = isLed ? 0 : before.withoutLeader + 1;
                 if (division.candidacy().hasMissedItsTurn()
@@ -209,11 +208,10 @@ final class RaftWatch implements AutoCloseable {
         RaftLog log = division.ratis().getRaftLog();
         List<FollowerProgress> followers = division.followers();
         Map<Long, Long> matches = new HashMap<>();
+        Set<Long> receivers = before.receivers.look(log.getStartIndex(), followers);
         for (FollowerProgress follower : followers) {
-            boolean getsSnapshot = follower.matchIndex() + 1 < log.getStartIndex();
-            long silent =
-                    getsSnapshot && follower.silentMillis() < SILENT_WITH_SNAPSHOT_MILLIS ? 0 : follower.silentMillis();
-            seen.silentMillis.merge(follower.id(), silent, Math::min);
+            boolean getsSnapshot = receivers.contains(follower.id());
+            seen.silentMillis.merge(follower.id(), getsSnapshot ? 0 : follower.silentMillis(), Math::min);
             matches.put(follower.id(), follower.matchIndex());
             if (follower.silentMillis() >= LATELY_MILLIS) {
                 seen.closed.add(follower.id());

@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,7 @@ class RaftWatchIT {
 
     @BeforeEach
     void start() throws IOException {
+        nodes.tuning = settings -> settings.withSegmentBytes(1 << 20);
         nodes.startThree();
     }
 
@@ -130,6 +132,29 @@ class RaftWatchIT {
             ListMachine machine = ListMachine.of(nodes.division(id, group));
             await("member " + id + " to have all", () -> machine.values().equals(List.of("a", "b")));
         }
+    }
+
+    /** The fear: a follower that is cut off lacks entries that are purged, and its silence is taken for that of one that loads a snapshot. */
+    @Test
+    void connectsAnewToAFollowerThatWasCutOffWhileTheLogWasPurged() throws IOException {
+        nodes.schedule = new SnapshotSchedule(50, 1 << 30, 3_600_000);
+        RaftDivision leader = createBehindRelays();
+        nodes.write(group, "first");
+        long away = nodes.idOf(leader) % 3 + 1;
+        ListMachine machine = ListMachine.of(nodes.division(away, group));
+        await("first on " + away, () -> !machine.values().isEmpty());
+
+        relays.get((int) away - 1).forget();
+        String large = "x".repeat(20_000);
+        await("a purge", () -> {
+            get(CompletableFuture.allOf(Stream.generate(() -> leader.propose(bytes(large)))
+                    .limit(20)
+                    .toArray(CompletableFuture[]::new)));
+            return leader.ratis().getRaftLog().getStartIndex() > 0;
+        });
+        nodes.write(group, "last");
+
+        await("all on " + away, () -> machine.values().contains("last"));
     }
 
     /**
