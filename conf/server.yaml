@@ -216,7 +216,7 @@
 # ---- snapshot ----
 
 # A replica takes a snapshot after about so many log entries: more if its state is large, fewer if
-# all logs together fill the heap.
+# all logs together fill the heap, and a 32nd of them if its state is smaller than those entries.
 # Too small: snapshots are written all the time
 # Too large: a restart replays a long log
 # Value: a whole number, 100 to 100000000; in entries

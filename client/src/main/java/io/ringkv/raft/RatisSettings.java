@@ -338,7 +338,7 @@ public record RatisSettings(
         // A follower that is dead must not keep the log of all others for ever: it gets a snapshot.
         all.put(RaftServerConfigKeys.Log.PURGE_UPTO_SNAPSHOT_INDEX_KEY, "true");
         all.put(RaftServerConfigKeys.Log.PURGE_PRESERVATION_LOG_NUM_KEY, "128");
-        // Purges are as rare as snapshots anyway; the default would skip those of shards with few, large entries.
+        // There is one purge for a snapshot at most; the default would skip those of shards with few, large entries.
         all.put(RaftServerConfigKeys.Log.PURGE_GAP_KEY, "1");
     }
 

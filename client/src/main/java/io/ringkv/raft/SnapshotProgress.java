@@ -113,7 +113,9 @@ final class SnapshotProgress {
                 && (requested
                         || hasFailed
                         || share.isTooLong(sends ? TIMES_WHILE_SENDING : 1)
-                        || schedule.due(entriesSince, bytesSince, ageMillis, lastBytes, leads));
+                        || schedule.due(entriesSince, bytesSince, ageMillis, lastBytes, leads)
+                        || (!sends
+                                && schedule.dueForSmallState(entriesSince, bytesSince, ageMillis, lastBytes, leads)));
     }
 
     private boolean isPostponed() {

@@ -5,7 +5,8 @@ package io.ringkv.raft;
  *
  * <p>What is weighed: without a snapshot, the log grows and a restart replays all of it; a snapshot writes the whole
  * state. The limits on entries and bytes therefore grow with the size of the last snapshot, so that at most about as many
- * bytes are written for snapshots as for the log. The age limit is for replicas that change little.
+ * bytes are written for snapshots as for the log. The age limit is for replicas that change little. A state that is smaller
+ * than the log since its snapshot does not wait for the limits ({@link #dueForSmallState}).
  *
  * @param entries entries since the last snapshot, for a state of up to {@code bytes}
  * @param bytes bytes of the log since the last snapshot, for a state of up to as many bytes
@@ -26,6 +27,15 @@ public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
      * large one at the same time, and there is somebody to lead who has done with it.
      */
     private static final double PART_OF_LEADER = 1.25;
+
+    /** A shard may have to wait for the replay of a replica that was started again: so much of the limit on entries is kept short. */
+    private static final double PART_FOR_SMALL_STATE = 1.0 / 32;
+
+    /** So many entries are replayed in no time, whatever the limit is. */
+    private static final long LEAST_ENTRIES_FOR_SMALL_STATE = 1_000;
+
+    /** However small, a snapshot costs several fsyncs, and a busy shard has the entries for one every second. */
+    private static final long LEAST_AGE_FOR_SMALL_STATE_MILLIS = 10_000;
 
     /** @throws IllegalArgumentException if a limit is not positive */
     public SnapshotSchedule {
@@ -48,6 +58,18 @@ public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
         double part = leads ? PART_OF_LEADER : 1;
         return isLong(entriesSince, bytesSince, lastSnapshotBytes, part)
                 || (entriesSince > 0 && ageSinceMillis >= ageMillis * part);
+    }
+
+    /**
+     * Whether a snapshot should be taken before it is {@link #due}, as it writes no more than the log did since the last one, and saves
+     * a restart thousands of entries. The parameters are the same.
+     */
+    public boolean dueForSmallState(
+            long entriesSince, long bytesSince, long ageSinceMillis, long lastSnapshotBytes, boolean leads) {
+        double part = leads ? PART_OF_LEADER : 1;
+        return entriesSince >= part * Math.max(LEAST_ENTRIES_FOR_SMALL_STATE, entries * PART_FOR_SMALL_STATE)
+                && bytesSince >= part * lastSnapshotBytes
+                && ageSinceMillis >= part * LEAST_AGE_FOR_SMALL_STATE_MILLIS;
     }
 
     /**

@@ -87,6 +87,23 @@ class SnapshotProgressTest {
         assertThat(written).isEqualTo(1);
     }
 
+    @Test
+    void writesOneEarlyForASmallStateUnlessOneIsBeingSent() throws Exception {
+        SnapshotProgress progress = new SnapshotProgress(
+                SnapshotDirectory.of(group), SnapshotSchedule.DEFAULT, new SnapshotPressure(1_000_000), clock::get);
+        progress.startOver(-1);
+        progress.applied(4_000, 100);
+        clock.addAndGet(10_000 * MILLI);
+
+        isSending = true;
+        look(progress);
+        assertThat(written).isZero();
+
+        isSending = false;
+        look(progress);
+        assertThat(written).isEqualTo(1);
+    }
+
     /** The fear: the disk has no room for a snapshot, and the log fills the memory instead; or a replica rests that need not. */
     @Test
     void saysWhenItsLogFillsTheMemoryForWantOfASnapshot() throws Exception {

@@ -59,6 +59,31 @@ class SnapshotScheduleTest {
         assertThat(schedule.dueForCopy(entries, bytes, lastSnapshotBytes)).isEqualTo(due);
     }
 
+    /** The fears: a few kilobytes of state are made from 100 000 entries after each crash; or a large one is written all the time. */
+    @ParameterizedTest
+    @CsvSource({
+        "100000, 3125, 5000, 10000, 5000, false, true",
+        "100000, 3124, 5000, 10000, 5000, false, false",
+        "100000, 3125, 4999, 10000, 5000, false, false",
+        "100000, 3125, 5000, 9999, 5000, false, false",
+        // A leader, later in each of the three.
+        "100000, 3907, 6250, 12500, 5000, true, true",
+        "100000, 3906, 6250, 12500, 5000, true, false",
+        "100000, 3907, 6249, 12500, 5000, true, false",
+        "100000, 3907, 6250, 12499, 5000, true, false",
+        // It follows the limit on entries up, and not all the way down.
+        "3200000, 99999, 5000, 10000, 0, false, false",
+        "3200000, 100000, 5000, 10000, 0, false, true",
+        "2000, 999, 5000, 10000, 0, false, false",
+        "2000, 1000, 5000, 10000, 0, false, true",
+    })
+    void isDueEarlierForAStateSmallerThanItsLog(
+            long limit, long entries, long bytes, long age, long lastSnapshotBytes, boolean leads, boolean due) {
+        assertThat(new SnapshotSchedule(limit, 64L << 20, 3_600_000)
+                        .dueForSmallState(entries, bytes, age, lastSnapshotBytes, leads))
+                .isEqualTo(due);
+    }
+
     @Test
     void refusesLimitsThatAreNotPositive() {
         assertThatThrownBy(() -> new SnapshotSchedule(0, 1, 1)).isInstanceOf(IllegalArgumentException.class);

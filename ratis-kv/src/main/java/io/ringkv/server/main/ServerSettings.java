@@ -179,7 +179,7 @@ public final class ServerSettings {
                     SettingTypes.number(100, 100_000_000),
                     100_000L,
                     "A replica takes a snapshot after about so many log entries: more if its state is large, fewer if all logs"
-                            + " together fill the heap.")
+                            + " together fill the heap, and a 32nd of them if its state is smaller than those entries.")
             .withUnit("entries")
             .withEffects("snapshots are written all the time", "a restart replays a long log");
     static final Setting<ByteSize> SNAPSHOT_LOG_BYTES = Setting.of(
