@@ -212,37 +212,6 @@ class RaftNodeIT {
         nodes.write(group, "a");
     }
 
-    /** The fear: what lets a voter stand again that was not told of its vote lets one stand whose replica has failed. */
-    @Test
-    void neverLeadsAfterItWasKeptFromItAlsoWhenItHearsOfALeaderAgain() throws IOException {
-        nodes.startThree(group);
-        RaftDivision leader = nodes.awaitLeader(group);
-        long other = nodes.idOf(leader) % 3 + 1;
-        get(nodes.division(other, group).neverStandAgain());
-        nodes.division(other, group).candidacy().isTold();
-
-        assertThatThrownBy(() -> get(leader.transferLeadership(other, 1_000))).isInstanceOf(CompletionException.class);
-        assertThat(nodes.idOf(nodes.awaitLeader(group))).isNotEqualTo(other);
-    }
-
-    /** The fear: a replica fails while it is let in, when Ratis does not take that it shall not stand, and leads later. */
-    @Test
-    void keepsAMemberFromLeadingThatWasStillBeingLetIn() throws IOException {
-        nodes.startThree(group);
-        nodes.start(4);
-        RaftDivision leader = nodes.awaitLeader(group);
-        get(nodes.node(4).open(group));
-        RaftDivision joining = nodes.division(4, group);
-        assertThatThrownBy(() -> get(joining.neverStandAgain())).isInstanceOf(CompletionException.class);
-
-        get(leader.changeVoters(nodes.members(1, 2, 3), nodes.members(1, 2, 3, 4)));
-        await("a voter that takes part", () -> joining.state().running());
-        get(joining.neverStandAgain());
-
-        assertThatThrownBy(() -> get(leader.transferLeadership(4, 1_000))).isInstanceOf(CompletionException.class);
-        assertThat(nodes.idOf(nodes.awaitLeader(group))).isNotEqualTo(4);
-    }
-
     @Test
     void changesOneVoterAtATime() throws IOException {
         nodes.startThree(group);

@@ -3,6 +3,7 @@ package io.ringkv.server.replica;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
+import io.ringkv.raft.LeadershipHandover;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.shard.ShardMeta;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -244,7 +246,7 @@ final class DivisionSupervisor {
             LOG.info("event=leader-held-up shard={} by=snapshot", replica.shard());
             control.execute(() -> {
                 try {
-                    handover.run(List.of(replica), HANDOVER_TIMEOUT_MILLIS);
+                    handover.run(Stream.ofNullable(replica.raftDivision()).toList(), HANDOVER_TIMEOUT_MILLIS);
                 } finally {
                     handingOver.set(false);
                 }

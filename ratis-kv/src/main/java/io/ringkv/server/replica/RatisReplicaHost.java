@@ -8,6 +8,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.raft.GroupDirectory;
+import io.ringkv.raft.LeadershipHandover;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.rpc.Instruction;
@@ -24,6 +25,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -76,7 +78,7 @@ public final class RatisReplicaHost implements ReplicaHost {
         control = newControl();
         ReplicaOpener opener = new ReplicaOpener(config, paths, ledger, restart, metrics, this::execute, new Owner());
         ShardLogEntries entries = new ShardLogEntries(config.self(), config.wallClock());
-        handover = new LeadershipHandover(config.clock());
+        handover = new LeadershipHandover(config.clock(), config.electionTimeoutMaxMillis());
         supervisor = new DivisionSupervisor(
                 config.self(), replicas, ledger, opener, metrics, entries, handover, this::execute);
         keeper = new LedgerKeeper(config.self(), ledger, replicas);
@@ -267,7 +269,11 @@ public final class RatisReplicaHost implements ReplicaHost {
 
     @Override
     public void handLeadershipAway(long timeoutMillis) {
-        handover.run(replicas.all(), timeoutMillis);
+        handover.run(
+                replicas.all().stream()
+                        .flatMap(replica -> Stream.ofNullable(replica.raftDivision()))
+                        .toList(),
+                timeoutMillis);
     }
 
     @Override

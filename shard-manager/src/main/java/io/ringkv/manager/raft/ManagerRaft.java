@@ -18,6 +18,7 @@ import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.GroupDirectory;
+import io.ringkv.raft.LeadershipHandover;
 import io.ringkv.raft.LostTail;
 import io.ringkv.raft.LostTermAndVote;
 import io.ringkv.raft.ProposalException;
@@ -28,7 +29,6 @@ import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.SnapshotSchedule;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -40,6 +40,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -82,6 +83,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     private volatile ClusterState state = ClusterState.EMPTY;
     private volatile @Nullable GroupId group;
     private final MemberGroup members;
+    private final LeadershipHandover handover;
     private int endedLooks;
 
     private ManagerRaft(
@@ -92,6 +94,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         DurableFiles.createDirectories(storage);
         this.node = RaftNode.start(self.value(), settings, opened -> machine(opened, schedule, clock));
         this.members = new RaftMemberGroup(self, this::division);
+        this.handover = new LeadershipHandover(clock, settings.electionTimeoutMaxMillis());
     }
 
     /**
@@ -325,29 +328,9 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         }
     }
 
-    /** Hands leadership to the member that is furthest, if this one leads; waits for it, bounded. */
+    /** Hands leadership to another member, if this one leads; waits for it, bounded. If none takes it they elect one later. */
     public void handLeadershipAway(long timeoutMillis) {
-        RaftDivision division = division();
-        if (division == null || !division.state().leader()) {
-            return;
-        }
-        List<FollowerProgress> nearestFirst = division.followers().stream()
-                .sorted(Comparator.comparingLong(FollowerProgress::matchIndex)
-                        .reversed()
-                        .thenComparingLong(FollowerProgress::silentMillis))
-                .toList();
-        if (nearestFirst.isEmpty()) {
-            return;
-        }
-        try {
-            division.transferLeadership(nearestFirst.get(0).id(), timeoutMillis)
-                    .get(timeoutMillis, TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            // The others elect a leader by themselves once this one is silent.
-            return;
-        }
+        handover.run(Stream.ofNullable(division()).toList(), timeoutMillis);
     }
 
     @Nullable

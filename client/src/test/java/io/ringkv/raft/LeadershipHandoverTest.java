@@ -1,16 +1,17 @@
-package io.ringkv.server.replica;
+package io.ringkv.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.raft.FollowerProgress;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class LeadershipHandoverTest {
+    private final LeadershipHandover handover = new LeadershipHandover(() -> 0, 1_000);
+
     @Test
     void asksTheFollowerWithMostOfTheLogFirst() {
-        assertThat(LeadershipHandover.candidates(
+        assertThat(handover.candidates(
                         List.of(
                                 new FollowerProgress(1, 90, 10),
                                 new FollowerProgress(2, 100, 900),
@@ -19,18 +20,33 @@ class LeadershipHandoverTest {
                 .containsExactly(2L, 3L, 1L);
     }
 
+    /** The fear: on an idle group one that died a moment ago has as much as any. */
+    @Test
+    void asksOfEqualsTheOneHeardLastFirst() {
+        assertThat(handover.candidates(
+                        List.of(new FollowerProgress(1, 100, 900), new FollowerProgress(2, 100, 10)), Set.of(1L, 2L)))
+                .containsExactly(2L, 1L);
+    }
+
     @Test
     void asksNobodyWhoIsSilent() {
-        assertThat(LeadershipHandover.candidates(
+        assertThat(handover.candidates(
                         List.of(new FollowerProgress(1, 100, 1_001), new FollowerProgress(2, 50, 1_000)),
                         Set.of(1L, 2L)))
                 .containsExactly(2L);
-        assertThat(LeadershipHandover.candidates(List.of(), Set.of(1L))).isEmpty();
+        assertThat(handover.candidates(List.of(), Set.of(1L))).isEmpty();
+    }
+
+    @Test
+    void takesNobodyForSilentWhoWasNotAskedYetAsHeartbeatsAreRare() {
+        assertThat(new LeadershipHandover(() -> 0, 10_000)
+                        .candidates(List.of(new FollowerProgress(1, 100, 2_500)), Set.of(1L)))
+                .containsExactly(1L);
     }
 
     @Test
     void asksNobodyWhoIsNotAVoterYet() {
-        assertThat(LeadershipHandover.candidates(
+        assertThat(handover.candidates(
                         List.of(new FollowerProgress(1, 100, 0), new FollowerProgress(2, 50, 0)), Set.of(2L, 3L)))
                 .containsExactly(2L);
     }
