@@ -154,7 +154,7 @@ final class Candidacy {
                     .filter(peer -> !peer.equals(self))
                     .findFirst()
                     .orElse(self);
-            LOG.warn("event=candidate-stands-again member={} term={}", division.getMemberId(), term);
+            LOG.info("event=candidate-stands-again member={} term={}", division.getMemberId(), term);
             boolean unused = follow(other, term);
         }
     }

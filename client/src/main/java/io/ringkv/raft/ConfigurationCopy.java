@@ -64,7 +64,7 @@ final class ConfigurationCopy {
     void mend() throws IOException {
         LogEntryProto copy = replacement();
         if (copy != null) {
-            LOG.error("event=configuration-mended file={} index={}", original, copy.getIndex());
+            LOG.warn("event=configuration-mended file={} index={}", original, copy.getIndex());
             DurableFiles.replace(original, copy.toByteArray());
         }
     }

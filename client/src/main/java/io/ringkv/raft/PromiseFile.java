@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.invoke.VarHandle;
@@ -52,7 +53,7 @@ final class PromiseFile implements AutoCloseable {
 
     /** Puts a new file in the place of the old one, which counts until then. */
     private synchronized MappedByteBuffer replace() throws IOException {
-        Path temporary = path.resolveSibling(NAME + ".new");
+        Path temporary = DurableFiles.temporary(path);
         promises.encode(record);
         written = 1;
         ByteBuffer first = ByteBuffer.allocate(LENGTH).putLong(written).put(record.array());
@@ -105,7 +106,8 @@ final class PromiseFile implements AutoCloseable {
                     newest = number;
                 }
             }
-            if (found == null) {
+            // The file is never forced: one without a byte that was written is what a loss of power leaves.
+            if (found == null && !Arrays.equals(bytes, new byte[bytes.length])) {
                 LOG.warn("event=promises-damaged file={}", path);
             }
             return found;
