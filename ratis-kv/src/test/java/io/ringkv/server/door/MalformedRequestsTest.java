@@ -47,7 +47,7 @@ class MalformedRequestsTest {
         door.close();
     }
 
-    static Stream<Arguments> requestsThatAreWrongInThemselves() {
+    static Stream<Arguments> wrongWrites() {
         CompareAndSetOp cas = CompareAndSetOp.newBuilder()
                 .setKey(KEY)
                 .setValue(KEY)
@@ -113,7 +113,11 @@ class MalformedRequestsTest {
                 refused(
                         ErrorCode.INVALID_ARGUMENT,
                         "already",
-                        put().setBody(put().getBody().concat(put().getBody()))),
+                        put().setBody(put().getBody().concat(put().getBody()))));
+    }
+
+    static Stream<Arguments> wrongHeadersAndSessions() {
+        return Stream.of(
                 refused(ErrorCode.TIMEOUT_INVALID, "300001 ms", put().setBudgetMillis(300_001)),
                 refused(ErrorCode.TIMEOUT_INVALID, "4294967295 ms", put().setBudgetMillis(-1)),
                 refused(ErrorCode.INVALID_ARGUMENT, "shard number is 0", put().setShard(0)),
@@ -147,7 +151,11 @@ class MalformedRequestsTest {
                         "client id of 1 bytes",
                         write(
                                 OperationType.OPERATION_TYPE_OPEN,
-                                OpenOp.newBuilder().setClientId(KEY))),
+                                OpenOp.newBuilder().setClientId(KEY))));
+    }
+
+    static Stream<Arguments> wrongReadsAndTypes() {
+        return Stream.of(
                 refused(
                         ErrorCode.INVALID_ARGUMENT,
                         "consistency is 3",
@@ -186,7 +194,7 @@ class MalformedRequestsTest {
     }
 
     @ParameterizedTest(name = "{0}: {1}")
-    @MethodSource("requestsThatAreWrongInThemselves")
+    @MethodSource({"wrongWrites", "wrongHeadersAndSessions", "wrongReadsAndTypes"})
     void refusesWhatIsWrongInItselfAndNamesIt(ErrorCode code, String words, Request request) {
         TestStream stream = door.stream();
 

@@ -1,5 +1,12 @@
 package io.ringkv.manager.cluster;
 
+import static io.ringkv.manager.cluster.FakeServers.awaitSettled;
+import static io.ringkv.manager.cluster.FakeServers.awaitState;
+import static io.ringkv.manager.cluster.FakeServers.beatFollowing;
+import static io.ringkv.manager.cluster.FakeServers.beatUntilHeard;
+import static io.ringkv.manager.cluster.FakeServers.join;
+import static io.ringkv.manager.cluster.FakeServers.servers;
+import static io.ringkv.manager.cluster.FakeServers.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,20 +16,17 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.rpc.BootstrapReply;
-import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.GetStatusRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.ServerState;
-import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardMap;
 import io.ringkv.rpc.ShardMapUpdate;
 import io.ringkv.rpc.WatchShardMapRequest;
 import io.ringkv.rpc.support.FailureStatus;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -297,90 +301,6 @@ class ManagerClusterIT {
                     .extracting(failure -> ((RingKvException) failure).code())
                     .isEqualTo(ErrorCode.DATA_DIRECTORY_LOCKED);
         }
-    }
-
-    private static List<FakeServer> servers(ManagerGroup managers, int count) {
-        List<FakeServer> servers = new ArrayList<>();
-        for (int number = 1; number <= count; number++) {
-            servers.add(FakeServer.of(managers, number));
-        }
-        return servers;
-    }
-
-    private static void join(ManagerGroup managers, List<FakeServer> servers) {
-        for (int i = 0; i < servers.size(); i++) {
-            FakeServer server = servers.get(i);
-            int asked = i % managers.size();
-            Await.until("server joins", () -> {
-                RegisterReply reply = server.register(asked);
-                return !reply.hasRefusal() && !reply.hasLeader();
-            });
-            server.heartbeat();
-        }
-    }
-
-    /** Heartbeats; leadership goes where an instruction said. */
-    private static void beat(List<FakeServer> servers) {
-        for (FakeServer server : servers) {
-            int before = server.received().size();
-            server.heartbeat();
-            for (Instruction instruction :
-                    server.received().subList(before, server.received().size())) {
-                if (instruction.hasTransferLeader()) {
-                    servers.stream()
-                            .filter(target -> target.id()
-                                    == instruction.getTransferLeader().getTarget())
-                            .forEach(target -> target.lead(instruction.getShard()));
-                }
-            }
-        }
-    }
-
-    /** After a failover servers know a dead manager; they ask another where to go. */
-    private static void beatFollowing(ManagerGroup managers, List<FakeServer> servers, int asked) {
-        for (FakeServer server : servers) {
-            Await.until("server finds the leader", () -> {
-                RegisterReply reply = server.register(asked);
-                return !reply.hasRefusal() && !reply.hasLeader();
-            });
-        }
-        assertThat(managers.leader()).isNotNegative();
-    }
-
-    private static void beatUntilHeard(ManagerGroup managers, List<FakeServer> servers) {
-        beatFollowing(managers, servers, 0);
-        for (int i = 0; i < 10; i++) {
-            beat(servers);
-        }
-    }
-
-    private static void awaitSettled(ManagerGroup managers, List<FakeServer> servers) {
-        Await.until("placed, led and settled", () -> {
-            beat(servers);
-            ClusterStatus status = managers.status(managers.awaitLeader());
-            return status.getPlaced()
-                    && status.getShardsList().stream()
-                            .allMatch(shard -> shard.getHealthyReplicas() == 3
-                                    && shard.getLeader()
-                                            == shard.getRecord().getReplicas(0).getServerId());
-        });
-    }
-
-    private static void awaitState(
-            ManagerGroup managers, List<FakeServer> beating, FakeServer server, ServerState wanted) {
-        Await.until(server.id() + " is " + wanted, () -> {
-            beat(beating);
-            return state(managers, server) == wanted;
-        });
-    }
-
-    private static ServerState state(ManagerGroup managers, FakeServer server) {
-        return managers.status(0).getServersList().stream()
-                .map(ServerStatus::getServer)
-                .filter(record -> record.getServerId() == server.id())
-                .findFirst()
-                .orElseThrow()
-                .getState();
     }
 
     private static List<Integer> creations(FakeServer server) {

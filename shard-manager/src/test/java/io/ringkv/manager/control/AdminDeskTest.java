@@ -6,96 +6,23 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.id.GroupId;
-import io.ringkv.common.id.ManagerId;
-import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
-import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Requester;
-import io.ringkv.manager.state.ClusterCommand;
-import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.CreateCluster;
-import io.ringkv.manager.state.LoggedCommand;
-import io.ringkv.manager.state.MarkServer;
 import io.ringkv.manager.state.StartOperation;
-import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.CancelOperation;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
-import io.ringkv.rpc.ClusterPlan;
-import io.ringkv.rpc.ClusterStatus;
-import io.ringkv.rpc.ConfirmDown;
-import io.ringkv.rpc.DrainServer;
-import io.ringkv.rpc.ExplainQuestion;
-import io.ringkv.rpc.HeartbeatRequest;
-import io.ringkv.rpc.JoinServers;
 import io.ringkv.rpc.MaintainServer;
 import io.ringkv.rpc.OperationStatus;
-import io.ringkv.rpc.Operations;
-import io.ringkv.rpc.OperationsQuestion;
 import io.ringkv.rpc.PauseOperations;
-import io.ringkv.rpc.PlanNothing;
-import io.ringkv.rpc.PlanQuestion;
-import io.ringkv.rpc.Question;
 import io.ringkv.rpc.RemoveServer;
-import io.ringkv.rpc.RingAtQuestion;
-import io.ringkv.rpc.RingHistory;
-import io.ringkv.rpc.RingHistoryQuestion;
-import io.ringkv.rpc.ServerStatus;
-import io.ringkv.rpc.SetReplicationFactor;
-import io.ringkv.rpc.ShardMap;
-import io.ringkv.rpc.support.FailureStatus;
-import io.ringkv.rpc.support.ShardMapPublisher;
-import java.util.List;
-import java.util.UUID;
-import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-class AdminDeskTest {
-
-    private static final ManagerId SELF = new ManagerId(1);
-    private static final long TERM = 4;
-    private static final long TICK = 500;
-
-    private final MemoryLog log = new MemoryLog();
-    private final AdminDesk desk = new AdminDesk(
-            log,
-            (command, decidedInTerm, expectedRingEpoch) ->
-                    log.propose(new LoggedCommand(1, 1, SELF, decidedInTerm, expectedRingEpoch, command)));
-    private final ControlSettings settings = ControlSettings.of(new LivenessLimits(TICK, 3_000, 10_000));
-    private long sequence;
-
-    @SuppressWarnings("NullAway.Init") // set by lead()
-    private LeaderDuties duties;
-
-    @BeforeEach
-    void lead() {
-        log.leadIn(TERM, SELF);
-        propose(new CreateCluster(Clusters.founding(4, 4, 3)), 0);
-        for (int number = 1; number <= 4; number++) {
-            propose(Clusters.register(number), 0);
-            propose(new MarkServer(Clusters.server(number), ServerState.JOINING, ServerState.ACTIVE), TERM);
-        }
-        propose(Clusters.place(Clusters.founding(4, 4, 3).settings()), TERM);
-        leadAgain();
-    }
-
-    private void leadAgain() {
-        duties = new LeaderDuties(
-                TERM,
-                settings,
-                log.state(),
-                (command, decidedInTerm) -> log.propose(new LoggedCommand(1, 1, SELF, decidedInTerm, command)),
-                Runnable::run,
-                new ShardMapPublisher(),
-                () -> new GroupId(new UUID(1, 1)));
-    }
-
+class AdminDeskTest extends OpenAdminDesk {
     @Test
     void findsServersByLabelAndById() {
         assertThat(change(drain("s2", true)).getChanged()).isTrue();
@@ -228,72 +155,6 @@ class AdminDeskTest {
     }
 
     @Test
-    void tellsWhatHappenedAndHowTheRingWas() {
-        long before = log.state().ringEpoch();
-        change(drain("s2", true));
-
-        RingHistory history = ask(Question.newBuilder()
-                        .setRingHistory(RingHistoryQuestion.newBuilder().setLimit(1)))
-                .getRingHistory();
-        assertThat(history.getRingEpoch()).isEqualTo(before + 1);
-        assertThat(history.getEventsList())
-                .singleElement()
-                .satisfies(event -> assertThat(event.getText()).isEqualTo("server s2 is to be emptied"));
-        assertThat(ringAt(before).getServers(1).getState().name()).endsWith("ACTIVE");
-        assertThat(ringAt(before + 1).getServers(1).getState().name()).endsWith("DRAINING");
-        assertThatThrownBy(() -> ringAt(before + 2)).hasMessageContaining("is not kept: the oldest is 1");
-    }
-
-    @Test
-    void plansWithoutChangingAnything() {
-        tick(2, 1, 2, 3, 4);
-        ClusterState before = log.state();
-
-        ClusterPlan drain = plan(PlanQuestion.newBuilder()
-                .setDrainServer(DrainServer.newBuilder().setServer("s2").setOn(true)));
-        assertThat(drain.getRefusalsList()).isEmpty();
-        assertThat(drain.getRingEpoch()).isEqualTo(before.ringEpoch());
-        assertThat(drain.getStepsTotal()).isEqualTo(3);
-        assertThat(drain.getStepsList()).allMatch(step -> step.getSource().equals("s2"));
-        assertThat(drain.getLowestReplicas()).isEqualTo(3);
-        assertThat(plan(PlanQuestion.newBuilder()
-                                .setSetReplicationFactor(
-                                        SetReplicationFactor.newBuilder().setReplicationFactor(5)))
-                        .getRefusalsList())
-                .isNotEmpty();
-        assertThat(plan(PlanQuestion.newBuilder()
-                                .setJoin(JoinServers.newBuilder().setServers(2)))
-                        .getStepsTotal())
-                .isPositive();
-        assertThat(plan(PlanQuestion.newBuilder().setNothing(PlanNothing.getDefaultInstance()))
-                        .getStepsTotal())
-                .isZero();
-        assertThatThrownBy(() -> plan(PlanQuestion.newBuilder()
-                        .setDrainServer(DrainServer.newBuilder().setServer("s9"))))
-                .hasMessageContaining("There is no server s9");
-        assertThat(log.state()).isEqualTo(before);
-    }
-
-    @Test
-    void explainsShardsAndServers() {
-        tick(2, 1, 2, 3, 4);
-        assertThat(explain(ExplainQuestion.newBuilder().setShard(1)))
-                .anyMatch(fact -> fact.startsWith("waits for: replicas that are not up to date yet: s"));
-        change(drain("s2", true));
-
-        assertThat(explain(ExplainQuestion.newBuilder().setShard(1)))
-                .contains(
-                        "placed by: first placement",
-                        "leader: nobody is known to lead",
-                        "survives: 0 of 3 replicas are well, which is no majority: it cannot serve.")
-                .anyMatch(fact -> fact.startsWith("wrong: Shard 1 has a replica on s2"));
-        assertThat(explain(ExplainQuestion.newBuilder().setServer("s2")))
-                .contains("draining: It is being emptied; 3 replicas are left.", "under way: nothing");
-        assertThatThrownBy(() -> explain(ExplainQuestion.newBuilder().setShard(99)))
-                .hasMessageContaining("There is no shard 99");
-    }
-
-    @Test
     void operationsAreListedPausedAndCancelled() {
         tick(2, 1, 2, 3, 4);
         propose(
@@ -331,101 +192,5 @@ class AdminDeskTest {
                 ChangeRequest.newBuilder()
                         .setCancelOperation(CancelOperation.newBuilder().setNumber(77)),
                 ErrorCode.NOT_FOUND);
-    }
-
-    // ---- The world around.
-
-    private ClusterPlan plan(PlanQuestion.Builder question) {
-        return ask(Question.newBuilder().setPlan(question)).getPlan();
-    }
-
-    private Operations operations(long number) {
-        return ask(Question.newBuilder()
-                        .setOperations(OperationsQuestion.newBuilder().setNumber(number)))
-                .getOperations();
-    }
-
-    private List<String> explain(ExplainQuestion.Builder question) {
-        return ask(Question.newBuilder().setExplain(question)).getExplain().getFactsList().stream()
-                .map(fact -> fact.getName() + ": " + fact.getText())
-                .toList();
-    }
-
-    private ShardMap ringAt(long epoch) {
-        return ask(Question.newBuilder().setRingAt(RingAtQuestion.newBuilder().setRingEpoch(epoch)))
-                .getRingAt();
-    }
-
-    private Answer ask(Question.Builder question) {
-        return desk.ask(question.build(), duties).toCompletableFuture().join().get();
-    }
-
-    private static ChangeRequest.Builder drain(String server, boolean on) {
-        return ChangeRequest.newBuilder()
-                .setDrainServer(DrainServer.newBuilder().setServer(server).setOn(on));
-    }
-
-    private static ChangeRequest.Builder confirm(String server) {
-        return ChangeRequest.newBuilder()
-                .setConfirmDown(ConfirmDown.newBuilder().setServer(server));
-    }
-
-    private static ChangeRequest.Builder factor(int factor) {
-        return ChangeRequest.newBuilder()
-                .setSetReplicationFactor(SetReplicationFactor.newBuilder().setReplicationFactor(factor));
-    }
-
-    private void propose(ClusterCommand command, long decidedInTerm) {
-        var unused = log.propose(new LoggedCommand(1, 1, SELF, decidedInTerm, command));
-    }
-
-    private ChangeReply change(ChangeRequest.Builder request) {
-        ChangeReply reply =
-                desk.change(request.build(), duties).toCompletableFuture().join();
-        duties.stateChanged(log.state());
-        return reply;
-    }
-
-    private RingKvException assertRefused(ChangeRequest.Builder request, ErrorCode code) {
-        RingKvException failure = failure(desk.change(request.build(), duties));
-        assertThat(failure.code()).isEqualTo(code);
-        return failure;
-    }
-
-    private static RingKvException failure(java.util.concurrent.CompletionStage<ChangeReply> answer) {
-        @Nullable
-        Throwable failure =
-                answer.handle((reply, thrown) -> thrown).toCompletableFuture().join();
-        assertThat(failure).as("refusal").isNotNull();
-        return FailureStatus.toException(java.util.Objects.requireNonNull(failure));
-    }
-
-    private void tick(int times, int... heard) {
-        for (int i = 0; i < times; i++) {
-            sequence++;
-            for (int number : heard) {
-                Fleet.Reception unused = duties.heartbeat(
-                        Clusters.server(number),
-                        HeartbeatRequest.newBuilder()
-                                .setServerId(number)
-                                .setBootId(1)
-                                .setSequence(sequence)
-                                .build());
-            }
-            duties.tick(TICK);
-            duties.stateChanged(log.state());
-        }
-    }
-
-    private @Nullable ServerState stateOf(int number) {
-        return log.state().stateOf(Clusters.server(number));
-    }
-
-    private ServerStatus status(int number) {
-        ClusterStatus status = new StatusReport(log.state(), log.leadership(), SELF, log.silentMillis(), duties).make();
-        return status.getServersList().stream()
-                .filter(server -> new ServerId(server.getServer().getServerId()).equals(Clusters.server(number)))
-                .findFirst()
-                .orElseThrow();
     }
 }

@@ -1,8 +1,6 @@
 package io.ringkv.manager.control;
 
 import io.ringkv.rpc.LedgerState;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
@@ -42,8 +40,7 @@ final class ReplicaModel {
     /** How many of its entries it knows to be committed. */
     int committed;
 
-    private final List<ShardEntry> log = new ArrayList<>();
-    private int configurationAt = -1;
+    private final LogModel log = new LogModel();
     private int absentAt = -1;
     private int votedFor;
     private int startedAt;
@@ -66,7 +63,6 @@ final class ReplicaModel {
     /** A replica of the first placement. */
     void begin(ShardEntry first) {
         log.add(first);
-        configurationAt = 0;
         committed = 1;
         restart();
     }
@@ -81,8 +77,7 @@ final class ReplicaModel {
 
     /** All that it had is gone. */
     void forget() {
-        log.clear();
-        configurationAt = -1;
+        log.truncate(0);
         absentAt = -1;
         committed = 0;
         term = 0;
@@ -120,26 +115,26 @@ final class ReplicaModel {
     }
 
     boolean hasConfiguration() {
-        return configurationAt >= 0;
+        return log.configurationIndex() >= 0;
     }
 
     /** The newest configuration it has, committed or not. */
     ShardEntry configuration() {
-        return log.get(configurationAt);
+        return log.get(log.configurationIndex());
     }
 
     int configurationIndex() {
-        return configurationAt;
+        return log.configurationIndex();
     }
 
     /** Whether its newest configuration is committed and not in transition. */
     boolean isSettled() {
-        return configurationAt < committed && !configuration().isTransitional();
+        return log.configurationIndex() < committed && !configuration().isTransitional();
     }
 
     boolean isVoter() {
         return hasConfiguration()
-                && configurationAt >= absentAt
+                && log.configurationIndex() >= absentAt
                 && configuration().names(server.number);
     }
 
@@ -166,9 +161,6 @@ final class ReplicaModel {
 
     void append(ShardEntry entry) {
         log.add(entry);
-        if (entry.kind() == ShardEntry.Kind.VOTERS) {
-            configurationAt = log.size() - 1;
-        }
     }
 
     /** One turn of a leader, or of one that waits for one. */
@@ -196,7 +188,7 @@ final class ReplicaModel {
                     return;
                 }
                 follower.follow(this);
-                match.put(other, follower.agreed(this));
+                match.put(other, follower.log.agreed(log));
                 answeredMillis.put(other, shard.now());
             }
         }
@@ -241,23 +233,20 @@ final class ReplicaModel {
         }
         heardLeaderMillis = shard.now();
         leaderHint = leader.server.number;
-        if (log.isEmpty()) {
+        if (log.size() == 0) {
             copiedMillis = copiedMillis == 0 ? shard.now() + shard.copyMillis() : copiedMillis;
             if (shard.now() < copiedMillis) {
                 return;
             }
         }
-        int same = agreed(leader);
+        int same = log.agreed(leader.log);
         if (same < committed) {
             throw new AssertionError(
                     shard.context() + ": server " + server.number + " is made to forget what it knows to"
                             + " be committed: " + committed + " entries, " + same + " of them those of leader "
                             + leader.server.number + " in term " + leader.term);
         }
-        while (log.size() > same) {
-            log.remove(log.size() - 1);
-        }
-        findConfiguration();
+        log.truncate(same);
         int until = shard.isLossy() ? same + shard.random(leader.log.size() - same + 1) : leader.log.size();
         for (int i = same; i < until; i++) {
             append(leader.log.get(i));
@@ -266,22 +255,6 @@ final class ReplicaModel {
             state = LedgerState.LEDGER_STATE_MEMBER;
         }
         commitTo(Math.min(leader.committed, log.size()));
-    }
-
-    private void findConfiguration() {
-        while (configurationAt >= log.size()
-                || (configurationAt >= 0 && log.get(configurationAt).kind() != ShardEntry.Kind.VOTERS)) {
-            configurationAt--;
-        }
-    }
-
-    /** How many entries from the first on are those of the other. */
-    private int agreed(ReplicaModel other) {
-        int same = Math.min(log.size(), other.log.size());
-        while (same > 0 && log.get(same - 1) != other.log.get(same - 1)) {
-            same--;
-        }
-        return same;
     }
 
     private void stage() {
@@ -321,10 +294,10 @@ final class ReplicaModel {
                 break;
             }
         }
-        if (leads && configuration().isTransitional() && configurationAt < committed) {
+        if (leads && configuration().isTransitional() && log.configurationIndex() < committed) {
             append(ShardEntry.voters(term, configuration().voters()));
         }
-        if (leads && configurationAt < committed && !isVoter()) {
+        if (leads && log.configurationIndex() < committed && !isVoter()) {
             stepDown();
         }
     }
@@ -386,23 +359,13 @@ final class ReplicaModel {
                 && voter.knows(this)
                 && !voter.leads
                 && shard.now() - voter.heardLeaderMillis >= ELECTION_MILLIS
-                && !voter.isAheadOf(this);
+                && !voter.log.isAheadOf(log);
     }
 
     private boolean knows(ReplicaModel candidate) {
         return hasConfiguration()
-                && configurationAt >= absentAt
+                && log.configurationIndex() >= absentAt
                 && configuration().names(candidate.server.number);
-    }
-
-    private boolean isAheadOf(ReplicaModel candidate) {
-        return lastTerm() != candidate.lastTerm()
-                ? lastTerm() > candidate.lastTerm()
-                : log.size() > candidate.log.size();
-    }
-
-    private long lastTerm() {
-        return log.isEmpty() ? 0 : log.get(log.size() - 1).term();
     }
 
     private boolean vote(ReplicaModel candidate) {
@@ -412,7 +375,7 @@ final class ReplicaModel {
         if (candidate.term > term) {
             adopt(candidate.term);
         }
-        if (isAheadOf(candidate) || (votedFor != 0 && votedFor != candidate.server.number)) {
+        if (log.isAheadOf(candidate.log) || (votedFor != 0 && votedFor != candidate.server.number)) {
             return false;
         }
         votedFor = candidate.server.number;

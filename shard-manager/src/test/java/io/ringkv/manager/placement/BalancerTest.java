@@ -2,9 +2,9 @@ package io.ringkv.manager.placement;
 
 import static io.ringkv.manager.placement.PaperCluster.id;
 import static io.ringkv.manager.placement.PaperCluster.server;
-import static io.ringkv.manager.placement.PlacementCheckerTest.shard;
-import static io.ringkv.manager.placement.PlacementCheckerTest.view;
-import static io.ringkv.manager.placement.PlacementCheckerTest.with;
+import static io.ringkv.manager.placement.PaperViews.shard;
+import static io.ringkv.manager.placement.PaperViews.view;
+import static io.ringkv.manager.placement.PaperViews.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ShardId;
@@ -152,6 +152,6 @@ class BalancerTest {
     }
 
     private static List<String> texts(List<Proposal> proposals) {
-        return proposals.stream().map(PlacementCheckerTest::text).toList();
+        return proposals.stream().map(PaperViews::text).toList();
     }
 }

@@ -1,9 +1,9 @@
 package io.ringkv.manager.placement;
 
 import static io.ringkv.manager.placement.PaperCluster.id;
-import static io.ringkv.manager.placement.PlacementCheckerTest.shard;
-import static io.ringkv.manager.placement.PlacementCheckerTest.view;
-import static io.ringkv.manager.placement.PlacementCheckerTest.with;
+import static io.ringkv.manager.placement.PaperViews.shard;
+import static io.ringkv.manager.placement.PaperViews.view;
+import static io.ringkv.manager.placement.PaperViews.with;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -2,18 +2,18 @@ package io.ringkv.manager.placement;
 
 import static io.ringkv.manager.placement.PaperCluster.id;
 import static io.ringkv.manager.placement.PaperCluster.server;
+import static io.ringkv.manager.placement.PaperViews.dead;
+import static io.ringkv.manager.placement.PaperViews.shard;
+import static io.ringkv.manager.placement.PaperViews.text;
+import static io.ringkv.manager.placement.PaperViews.view;
+import static io.ringkv.manager.placement.PaperViews.with;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.id.ServerId;
-import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.operation.OperationKind;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.function.UnaryOperator;
-import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class PlacementCheckerTest {
@@ -27,7 +27,7 @@ class PlacementCheckerTest {
 
     @Test
     void agreesWithTheExampleOfTheClassComment() {
-        PlacementView view = with(view(3, 4, shard(1, 1, 2, 3), shard(2, 1, 2, 4)), 2, PlacementCheckerTest::dead);
+        PlacementView view = with(view(3, 4, shard(1, 1, 2, 3), shard(2, 1, 2, 4)), 2, PaperViews::dead);
 
         List<Finding> findings = PlacementChecker.check(view);
 
@@ -41,7 +41,7 @@ class PlacementCheckerTest {
     @Test
     void leavesAShardAloneThatHasLostItsMajority() {
         PlacementView view = view(3, 5, shard(1, 1, 2, 3));
-        view = with(view, 1, PlacementCheckerTest::dead);
+        view = with(view, 1, PaperViews::dead);
         view = with(view, 2, server -> server.withHeard(false));
 
         assertThat(PlacementChecker.check(view)).singleElement().satisfies(finding -> {
@@ -57,8 +57,8 @@ class PlacementCheckerTest {
     @Test
     void mendsFirstWhatIsNearestToLosingItsMajority() {
         PlacementView view = view(5, 9, shard(1, 1, 2, 3, 4, 5), shard(2, 1, 2, 6, 7, 8), shard(3, 1, 3, 5, 7, 9));
-        view = with(view, 1, PlacementCheckerTest::dead);
-        view = with(view, 2, PlacementCheckerTest::dead);
+        view = with(view, 1, PaperViews::dead);
+        view = with(view, 2, PaperViews::dead);
 
         assertThat(remedies(view))
                 .containsExactly("1 REPLACE_REPLICA s1 s6", "2 REPLACE_REPLICA s1 s9", "3 REPLACE_REPLICA s1 s4");
@@ -85,7 +85,7 @@ class PlacementCheckerTest {
     void ordersFindingsByUrgency() {
         PlacementView view = view(
                 3, 6, shard(1, 3, 4, 5, 6), shard(2, 3, 4, 2), shard(3, 3, 4), shard(4, 1, 3, 4), shard(5, 1, 2, 3));
-        view = with(view, 1, PlacementCheckerTest::dead);
+        view = with(view, 1, PaperViews::dead);
         view = with(view, 2, server -> server.withState(ServerState.DRAINING));
         view = with(view, 6, server -> server.withDisk(10, 100));
 
@@ -104,7 +104,7 @@ class PlacementCheckerTest {
     @Test
     void saysWhyNoServerCanTakeAReplica() {
         PlacementView view = view(3, 7, shard(1, 1, 2, 3).withLeader(id(2)));
-        view = with(view, 1, PlacementCheckerTest::dead);
+        view = with(view, 1, PaperViews::dead);
         view = with(view, 4, server -> server.withDisk(20, 100));
         view = with(view, 5, server -> server.withMaintenance(true));
         view = with(view, 6, server -> server.withHeard(false));
@@ -203,7 +203,7 @@ class PlacementCheckerTest {
                 .isEmpty();
         assertThat(PlacementChecker.check(view).get(0).sentence())
                 .isEqualTo("Shard 1 has a replica on s1 that has failed. It is replaced on s4.");
-        assertThat(PlacementChecker.check(with(view, 3, PlacementCheckerTest::dead)))
+        assertThat(PlacementChecker.check(with(view, 3, PaperViews::dead)))
                 .extracting(Finding::kind)
                 .containsExactly(FindingKind.UNDER_MAJORITY);
     }
@@ -211,7 +211,7 @@ class PlacementCheckerTest {
     /** Nobody may come through to it for copies, though it is heard, and it has the fewest replicas. */
     @Test
     void choosesAnotherServerThanTheOneToWhichCopiesFail() {
-        PlacementView view = with(view(3, 5, shard(1, 1, 2, 3)), 1, PlacementCheckerTest::dead);
+        PlacementView view = with(view(3, 5, shard(1, 1, 2, 3)), 1, PaperViews::dead);
 
         assertThat(remedies(view)).containsExactly("1 REPLACE_REPLICA s1 s4");
         assertThat(remedies(with(view, 4, server -> server.withAvoided(true))))
@@ -221,7 +221,7 @@ class PlacementCheckerTest {
     /** The fear: a voter that lagged for a while cost a server its name, and shards stay without a replica beside it. */
     @Test
     void choosesAServerToWhichCopiesFailRatherThanNone() {
-        PlacementView view = with(view(3, 4, shard(1, 1, 2, 3)), 1, PlacementCheckerTest::dead);
+        PlacementView view = with(view(3, 4, shard(1, 1, 2, 3)), 1, PaperViews::dead);
 
         assertThat(remedies(with(view, 4, server -> server.withAvoided(true))))
                 .containsExactly("1 REPLACE_REPLICA s1 s4");
@@ -265,7 +265,7 @@ class PlacementCheckerTest {
 
     @Test
     void removesTheDeadInsteadOfReplacingThemWhenThereAreVotersEnough() {
-        PlacementView view = with(view(3, 6, shard(1, 1, 2, 3, 4, 5)), 5, PlacementCheckerTest::dead);
+        PlacementView view = with(view(3, 6, shard(1, 1, 2, 3, 4, 5)), 5, PaperViews::dead);
 
         assertThat(remedies(view)).containsExactly("1 REMOVE_REPLICA s5 ");
     }
@@ -301,7 +301,7 @@ class PlacementCheckerTest {
             String zone = number < 3 ? "a" : number < 5 ? "b" : "c";
             view = with(view, number, server -> server.withZone(zone));
         }
-        view = with(view, 5, PlacementCheckerTest::dead);
+        view = with(view, 5, PaperViews::dead);
         assertThat(remedies(view)).containsExactly("1 REPLACE_REPLICA s5 s6");
 
         PlacementView full = with(view, 6, server -> server.withDisk(10, 1_000));
@@ -314,7 +314,7 @@ class PlacementCheckerTest {
 
     @Test
     void leavesAShardAloneThatIsBusyOrOnHold() {
-        PlacementView view = with(view(3, 5, shard(1, 1, 2, 3)), 3, PlacementCheckerTest::dead);
+        PlacementView view = with(view(3, 5, shard(1, 1, 2, 3)), 3, PaperViews::dead);
         ShardOperation underWay = new ShardOperation(OperationKind.REPLACE_REPLICA, id(3), id(4));
         PlacementView busy = view.withShards(List.of(view.shards().get(0).withOperation(underWay)));
         PlacementView held = view.withShards(List.of(view.shards().get(0).withHold(true)));
@@ -372,8 +372,8 @@ class PlacementCheckerTest {
     void countsAMajorityFromTheVotersThereAreNowWhateverIsUnderWay() {
         ShardOperation underWay = new ShardOperation(OperationKind.REPLACE_REPLICA, id(1), id(4));
         PlacementView view = view(3, 4, shard(1, 3, 1, 2).withOperation(underWay));
-        view = with(view, 1, PlacementCheckerTest::dead);
-        view = with(view, 2, PlacementCheckerTest::dead);
+        view = with(view, 1, PaperViews::dead);
+        view = with(view, 2, PaperViews::dead);
 
         assertThat(PlacementChecker.check(view)).extracting(Finding::kind).containsExactly(FindingKind.UNDER_MAJORITY);
     }
@@ -388,40 +388,5 @@ class PlacementCheckerTest {
     private static String remedy(Finding finding) {
         Proposal remedy = finding.remedy();
         return remedy == null ? "" : text(remedy);
-    }
-
-    static String text(Proposal proposal) {
-        return proposal.shard() + " " + proposal.kind() + " " + name(proposal.source()) + " " + name(proposal.target());
-    }
-
-    private static String name(@Nullable ServerId server) {
-        return server == null ? "" : "s" + server.value();
-    }
-
-    private static ServerView dead(ServerView server) {
-        return server.withState(ServerState.DOWN).withHeard(false);
-    }
-
-    /** A shard of a hundred bytes; the first server leads. */
-    static ShardView shard(int number, int... voters) {
-        List<ServerId> ids = IntStream.of(voters).mapToObj(PaperCluster::id).toList();
-        return ShardView.quiet(new ShardId(number), ids, ids.get(0), 100);
-    }
-
-    /** Servers numbered from 1 without zones. */
-    static PlacementView view(int replicationFactor, int servers, ShardView... shards) {
-        return new PlacementView(
-                IntStream.rangeClosed(1, servers)
-                        .mapToObj(number -> server(number, ""))
-                        .toList(),
-                List.of(shards),
-                replicationFactor,
-                PlacementTolerances.USUAL);
-    }
-
-    static PlacementView with(PlacementView view, int number, UnaryOperator<ServerView> change) {
-        return view.withServers(view.servers().stream()
-                .map(server -> server.server().equals(id(number)) ? change.apply(server) : server)
-                .toList());
     }
 }

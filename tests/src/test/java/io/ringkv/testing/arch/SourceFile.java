@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 
 /** One Java source file and the sizes of what stands in it. */
 record SourceFile(Path path, int lines, Map<String, Integer> linesPerMethod) {
-    /** The main code of all modules, found from the directory of the module whose tests run; ordered by path. */
-    static List<SourceFile> mainCodeOfAllModules() {
+    /** The code of all modules and of their tests, found from the directory of the module whose tests run; ordered by path. */
+    static List<SourceFile> ofAllModules() {
         return read(Stream.of("client", "ratis-kv", "shard-manager", "tests")
-                .map(module -> Path.of("..", module, "src/main/java"))
+                .flatMap(module -> Stream.of("main", "test").map(kind -> Path.of("..", module, "src", kind, "java")))
                 .flatMap(SourceFile::javaFilesBelow)
                 .sorted()
                 .toList());

@@ -20,7 +20,7 @@ final class SourceSizeTest {
 
     @BeforeAll
     static void readSources() {
-        sources = SourceFile.mainCodeOfAllModules();
+        sources = SourceFile.ofAllModules();
     }
 
     @Test
@@ -37,7 +37,7 @@ final class SourceSizeTest {
     void seesTheSourcesOfAllModules() {
         assertThat(sources)
                 .map(source -> source.path().getFileName().toString())
-                .contains("BuildVersion.java");
+                .contains("BuildVersion.java", "SourceSizeTest.java");
         assertThat(sources.stream().map(source -> source.path().toString()))
                 .anyMatch(path -> path.contains("ratis-kv"))
                 .anyMatch(path -> path.contains("shard-manager"))

@@ -1,0 +1,63 @@
+package io.ringkv.server.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Invariant: a replica whose store has failed serves nothing more, and puts nothing of it into a snapshot. */
+class EngineStoreFaultsTest {
+    private static final EngineSettings SETTINGS = new EngineSettings(Long.MAX_VALUE, 10, 5_000);
+
+    @TempDir
+    private Path directory;
+
+    @Test
+    void storeThatLostOrChangedARecordIsFoundByTheNextSnapshot() throws Exception {
+        for (FaultyStores.Fault fault :
+                new FaultyStores.Fault[] {FaultyStores.Fault.HIDE_A_RECORD, FaultyStores.Fault.FLIP_A_BIT}) {
+            FaultyStores stores = new FaultyStores();
+            EngineFixture fixture = new EngineFixture(directory.resolve(fault.name()), stores, SETTINGS, 1, 50);
+            fixture.applyUpTo(100);
+            stores.fault = fault;
+            fixture.engine.pollSnapshot(fixture.outbox);
+            fixture.held.runAll();
+
+            assertThatThrownBy(() -> fixture.engine.pollSnapshot(fixture.outbox))
+                    .isInstanceOf(EngineFailedException.class)
+                    .hasMessageContaining("STORE_CORRUPT");
+            assertThat(fixture.engine.failure()).contains("STORE_CORRUPT");
+            assertThat(ReplicaEngineContract.files(fixture.outbox)).isEmpty();
+            fixture.close();
+        }
+    }
+
+    @Test
+    void storeThatCannotGrowStopsTheReplica() throws Exception {
+        FaultyStores stores = new FaultyStores();
+        EngineFixture fixture = new EngineFixture(directory, stores, SETTINGS, 1, 50);
+        fixture.applyUpTo(40);
+        stores.fault = FaultyStores.Fault.DISK_FULL;
+
+        assertThatThrownBy(() -> fixture.applyUpTo(50))
+                .isInstanceOf(EngineFailedException.class)
+                .hasMessageContaining("DISK_FULL");
+        assertThatThrownBy(() -> fixture.engine.reader().get(new byte[] {1})).isInstanceOf(EngineClosedException.class);
+        fixture.close();
+    }
+
+    @Test
+    void readThatMeetsDamageStopsTheReplica() throws Exception {
+        FaultyStores stores = new FaultyStores();
+        EngineFixture fixture = new EngineFixture(directory, stores, SETTINGS, 1, 50);
+        fixture.applyUpTo(40);
+        stores.fault = FaultyStores.Fault.FAIL_READS;
+
+        assertThatThrownBy(() -> fixture.engine.reader().get(new byte[] {1})).isInstanceOf(EngineClosedException.class);
+        assertThat(fixture.engine.failure()).contains("broken tree");
+        assertThatThrownBy(() -> fixture.applyUpTo(50)).isInstanceOf(EngineFailedException.class);
+        fixture.close();
+    }
+}
