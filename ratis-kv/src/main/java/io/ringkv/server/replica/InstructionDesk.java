@@ -43,24 +43,30 @@ final class InstructionDesk {
         this.control = control;
     }
 
-    /** Obeys, in the background, or refuses. */
-    void obey(long managerTerm, Instruction instruction) {
+    /**
+     * Obeys, in the background, or refuses. Reports may show what an instruction did a moment before the next one is taken.
+     *
+     * @return false if it was dropped unread, because another one for its group is being obeyed
+     */
+    boolean obey(long managerTerm, Instruction instruction) {
         GroupId group;
         try {
             group = IdMessages.groupId(instruction.getGroupId());
         } catch (RingKvException e) {
             refused(instruction, "it names no group");
-            return;
+            return true;
         }
-        if (underWay.add(group)) {
-            control.execute(() -> {
-                CompletableFuture<Void> unused = act(managerTerm, group, instruction)
-                        .handle((obeyed, failure) -> {
-                            settle(group, instruction, obeyed, failure);
-                            return null;
-                        });
-            });
+        if (!underWay.add(group)) {
+            return false;
         }
+        control.execute(() -> {
+            CompletableFuture<Void> unused = act(managerTerm, group, instruction)
+                    .handle((obeyed, failure) -> {
+                        settle(group, instruction, obeyed, failure);
+                        return null;
+                    });
+        });
+        return true;
     }
 
     private CompletableFuture<Boolean> act(long managerTerm, GroupId group, Instruction instruction) {

@@ -244,9 +244,12 @@ public final class RatisReplicaHost implements ReplicaHost {
 
     @Override
     public void obey(long managerTerm, Instruction instruction) {
-        if (!closed.get()) {
-            desk.obey(managerTerm, instruction);
-        }
+        offer(managerTerm, instruction);
+    }
+
+    /** As {@link #obey}; false if the instruction was dropped unread. */
+    boolean offer(long managerTerm, Instruction instruction) {
+        return !closed.get() && desk.obey(managerTerm, instruction);
     }
 
     @Override

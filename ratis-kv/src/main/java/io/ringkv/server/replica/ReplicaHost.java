@@ -24,7 +24,8 @@ public interface ReplicaHost extends AutoCloseable {
      * Obeys an instruction of the manager. Returns at once; what came of it shows in {@link #reports()}.
      *
      * <p>Refused (logged, counted, no effect) when the manager term or the replica epoch is below what the ledger
-     * holds, or when the ledger knows the incarnation already and the action is a creation.
+     * holds, or when the ledger knows the incarnation already and the action is a creation. Dropped unread while
+     * another instruction for the same group is being obeyed: the manager repeats it.
      */
     void obey(long managerTerm, Instruction instruction);
 

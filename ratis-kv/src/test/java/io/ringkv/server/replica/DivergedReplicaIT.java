@@ -60,11 +60,11 @@ class DivergedReplicaIT {
         // Of a state that it does not have: late, or meant for another.
         DigestAt other =
                 present.toBuilder().setDigest(ByteString.copyFrom(new byte[16])).build();
-        hosts.host(leading).obey(1, giveUp(other));
+        hosts.tell(leading, 1, giveUp(other));
         await("the refusal", () -> hosts.count(leading, "ringkv_instruction_refused_total") == 1);
         assertThat(hosts.report(leading, 1).getLedgerState()).isEqualTo(LedgerState.LEDGER_STATE_MEMBER);
 
-        hosts.host(leading).obey(1, giveUp(present));
+        hosts.tell(leading, 1, giveUp(present));
 
         await("it to be lost", () -> hosts.report(leading, 1).getLedgerState() == LedgerState.LEDGER_STATE_LOST);
         assertThat(hosts.report(leading, 1).getFailure()).contains("REPLICA_DIVERGED");

@@ -192,9 +192,17 @@ final class Hosts implements AutoCloseable {
     ShardReplica create(int shard, int... voters) {
         Instruction creation = creation(shard, voters);
         for (int voter : voters) {
-            host(voter).obey(1, creation);
+            tell(voter, 1, creation);
         }
         return awaitLeader(shard);
+    }
+
+    /**
+     * Has a host read an instruction exactly once. Giving it once is not enough: the host drops it while it finishes the last one
+     * for that group, although reports may show that one as done already.
+     */
+    void tell(int number, long managerTerm, Instruction instruction) {
+        await("host " + number + " to take an instruction", () -> host(number).offer(managerTerm, instruction));
     }
 
     @Nullable

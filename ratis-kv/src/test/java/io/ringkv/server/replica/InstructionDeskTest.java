@@ -7,6 +7,7 @@ import io.ringkv.rpc.CreateReplica;
 import io.ringkv.rpc.Instruction;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -19,7 +20,6 @@ final class InstructionDeskTest {
     /** The fear: memory is short for a moment, and no instruction about the group is ever obeyed again. */
     @Test
     void obeysTheNextInstructionAfterOneThatMetAnError(@TempDir Path directory) {
-        ReplicaLedger ledger = ReplicaLedger.open(directory.resolve("ledger"), true);
         AtomicInteger tries = new AtomicInteger();
         InstructionAction action = order -> {
             if (tries.incrementAndGet() == 1) {
@@ -27,16 +27,43 @@ final class InstructionDeskTest {
             }
             return InstructionAction.OBEYED;
         };
-        InstructionDesk desk = new InstructionDesk(
-                ledger,
-                Map.of(Instruction.ActionCase.CREATE, action),
-                new InstructionFailures(ledger),
-                new ReplicaMetrics(new SimpleMeterRegistry()),
-                Runnable::run);
+        InstructionDesk desk = deskOf(directory, action);
 
         desk.obey(1, CREATION);
         desk.obey(1, CREATION);
 
         assertThat(tries).hasValue(2);
+    }
+
+    /** The fear: two instructions about one group are obeyed at once, each on what it saw before the other. */
+    @Test
+    void dropsAnInstructionUntilTheLastOneOfItsGroupIsSettled(@TempDir Path directory) {
+        CompletableFuture<Boolean> first = new CompletableFuture<>();
+        AtomicInteger tries = new AtomicInteger();
+        InstructionDesk desk =
+                deskOf(directory, order -> tries.incrementAndGet() == 1 ? first : InstructionAction.OBEYED);
+        Instruction ofAnotherGroup = Hosts.instruction(2, 1)
+                .setCreate(CreateReplica.getDefaultInstance())
+                .build();
+
+        assertThat(desk.obey(1, CREATION)).isTrue();
+        assertThat(desk.obey(1, CREATION)).isFalse();
+        assertThat(tries).hasValue(1);
+        assertThat(desk.obey(1, ofAnotherGroup)).isTrue();
+
+        first.complete(true);
+
+        assertThat(desk.obey(1, CREATION)).isTrue();
+        assertThat(tries).hasValue(3);
+    }
+
+    private static InstructionDesk deskOf(Path directory, InstructionAction creation) {
+        ReplicaLedger ledger = ReplicaLedger.open(directory.resolve("ledger"), true);
+        return new InstructionDesk(
+                ledger,
+                Map.of(Instruction.ActionCase.CREATE, creation),
+                new InstructionFailures(ledger),
+                new ReplicaMetrics(new SimpleMeterRegistry()),
+                Runnable::run);
     }
 }

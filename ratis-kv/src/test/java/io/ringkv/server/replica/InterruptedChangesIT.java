@@ -87,7 +87,7 @@ class InterruptedChangesIT {
             }
         };
         for (Step step : steps) {
-            hosts.host(1).obey(1, instruction.apply(shardOf(step)));
+            hosts.tell(1, 1, instruction.apply(shardOf(step)));
             await("step " + step, () -> reached.contains(step));
         }
         hosts.kill(1);
@@ -201,7 +201,7 @@ class InterruptedChangesIT {
         }
 
         // Said once more it changes nothing.
-        steps.forEach(step -> hosts.host(1).obey(1, recovery(shardOf(step))));
+        steps.forEach(step -> hosts.tell(1, 1, recovery(shardOf(step))));
         hosts.stop(1);
         start();
         steps.forEach(step -> hosts.awaitValue(1, shardOf(step), "a", "of the former life"));
@@ -324,7 +324,7 @@ class InterruptedChangesIT {
 
         hosts.start(1);
         assertThat(hosts.report(1, 1).getLedgerState()).isEqualTo(LedgerState.LEDGER_STATE_LOST);
-        hosts.host(1).obey(1, changes.preparation(2, FLOOR));
+        hosts.tell(1, 1, changes.preparation(2, FLOOR));
         await("the refusal", () -> hosts.count(1, "ringkv_instruction_refused_total") == 1);
         assertThat(directory(1).exists()).isFalse();
         // Only a higher epoch, which there is only after it has left the configuration.
@@ -347,16 +347,16 @@ class InterruptedChangesIT {
     @Test
     void remembersACleaningThatOvertookItsPreparation() {
         hosts.start(1);
-        hosts.host(1).obey(1, changes.cleaning(3, 1_000, 2, 3));
+        hosts.tell(1, 1, changes.cleaning(3, 1_000, 2, 3));
         await("the note", () -> hosts.report(1, 1).getLedgerState() == LedgerState.LEDGER_STATE_REMOVED);
-        hosts.host(1).obey(1, changes.preparation(2, FLOOR));
+        hosts.tell(1, 1, changes.preparation(2, FLOOR));
         await("the refusal", () -> hosts.count(1, "ringkv_instruction_refused_total") == 1);
         assertThat(directory(1).exists()).isFalse();
 
         // The same once more, with the deletion of a replica that was deleted before.
-        hosts.host(1).obey(1, changes.cleaning(5, 1_000, 2, 3));
+        hosts.tell(1, 1, changes.cleaning(5, 1_000, 2, 3));
         await("the note", () -> hosts.report(1, 1).getLedgerReplicaEpoch() == 5);
-        hosts.host(1).obey(1, changes.preparation(4, FLOOR));
+        hosts.tell(1, 1, changes.preparation(4, FLOOR));
         await("the refusal", () -> hosts.count(1, "ringkv_instruction_refused_total") == 2);
         assertThat(directory(1).exists()).isFalse();
     }

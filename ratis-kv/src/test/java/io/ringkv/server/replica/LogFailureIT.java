@@ -47,7 +47,7 @@ final class LogFailureIT {
             // The new file cannot be given the name of a directory that is not empty.
             Files.createDirectories(ledger.resolve("in-the-way"));
 
-            hosts.host(1).obey(1, hosts.creation(1, 1));
+            hosts.tell(1, 1, hosts.creation(1, 1));
 
             Hosts.await("the end", () -> hosts.incidents.contains("the replica ledger cannot be written"));
         }

@@ -88,7 +88,7 @@ class RatisReplicaHostIT {
         hosts.startAll(1);
         ShardReplica replica = hosts.create(1, 1);
         hosts.put(1, "a", "1");
-        hosts.host(1).obey(1, hosts.creation(1, 1));
+        hosts.tell(1, 1, hosts.creation(1, 1));
         hosts.put(1, "b", "2");
         assertThat(hosts.replica(1, 1)).isSameAs(replica);
         assertThat(hosts.read(1, 1, "a")).isEqualTo("1");
@@ -202,9 +202,9 @@ class RatisReplicaHostIT {
                 () -> hosts.numberOf(hosts.awaitLeader(1)) == target);
         assertThat(hosts.host(leading).managerTerm()).isEqualTo(7);
 
-        hosts.host(leading).obey(6, Hosts.transfer(1, 1, leading));
+        hosts.tell(leading, 6, Hosts.transfer(1, 1, leading));
         await("the first refusal", () -> hosts.count(leading, "ringkv_instruction_refused_total") == 1);
-        hosts.host(leading).obey(7, Hosts.transfer(1, 0, leading));
+        hosts.tell(leading, 7, Hosts.transfer(1, 0, leading));
         await("the second refusal", () -> hosts.count(leading, "ringkv_instruction_refused_total") == 2);
         // Known again after a restart.
         hosts.stop(leading);

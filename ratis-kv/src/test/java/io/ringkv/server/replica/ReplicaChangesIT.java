@@ -174,32 +174,32 @@ class ReplicaChangesIT {
 
     @Test
     void obeysOnlyTheInstructionOfItsVeryFence() {
+        long fenced = changes.fence();
         int leading = leading();
         int other = someFollower();
-        long fenced = changes.fence();
-        RatisReplicaHost host = hosts.host(leading);
 
         // Of another epoch; of another operation; of a follower; itself.
-        host.obey(1, changes.removal(fenced - 1, other, 1, 2, 3));
+        hosts.tell(leading, 1, changes.removal(fenced - 1, other, 1, 2, 3));
         await("refusal: old fence", () -> refusedBy(leading) == 1);
-        host.obey(
+        hosts.tell(
+                leading,
                 1,
                 changes.removal(fenced, other, 1, 2, 3).toBuilder()
                         .setOperation(99)
                         .build());
         await("refusal: other operation", () -> refusedBy(leading) == 2);
-        host.obey(1, changes.removal(fenced + 1, other, 1, 2, 3));
+        hosts.tell(leading, 1, changes.removal(fenced + 1, other, 1, 2, 3));
         await("refusal: no such fence", () -> refusedBy(leading) == 3);
         assertThat(hosts.report(leading, shard).getInstructionFailure()).contains("has not been applied");
-        host.obey(1, changes.removal(fenced, leading, 1, 2, 3));
+        hosts.tell(leading, 1, changes.removal(fenced, leading, 1, 2, 3));
         await("refusal: itself", () -> refusedBy(leading) == 4);
         assertThat(hosts.report(leading, shard).getInstructionFailure()).contains("leadership must be transferred");
-        host.obey(1, changes.removal(fenced, other, 1, 2, 4));
+        hosts.tell(leading, 1, changes.removal(fenced, other, 1, 2, 4));
         await("refusal: other voters", () -> refusedBy(leading) == 5);
         assertThat(changes.leaderReport().getVotersList()).isEqualTo(Changes.ids(1, 2, 3));
 
         // The same fence once more changes nothing; and what was meant is done.
-        host.obey(1, changes.fenceOf(fenced));
+        hosts.tell(leading, 1, changes.fenceOf(fenced));
         changes.awaitLeading(
                 "the removal",
                 changes.removal(fenced, other, 1, 2, 3),
@@ -235,12 +235,11 @@ class ReplicaChangesIT {
         // Late copies, wherever they arrive.
         double before = refused();
         for (int number = 1; number <= 4; number++) {
-            hosts.host(number).obey(1, changes.addition(fenced, 4, 1, 2, 3));
-            await("it to be looked at by " + number, () -> hosts.host(leading()).managerTerm() == 1);
+            hosts.tell(number, 1, changes.addition(fenced, 4, 1, 2, 3));
         }
-        await("the refusal", () -> refused() >= before + 1);
-        hosts.host(4).obey(1, changes.preparation(fenced, term));
-        await("the refusal by 4", () -> refusedBy(4) >= 1);
+        await("the refusals by 4 and by whoever knows the later fence", () -> refused() >= before + 2);
+        hosts.tell(4, 1, changes.preparation(fenced, term));
+        await("the second refusal by 4", () -> refusedBy(4) >= 2);
         assertThat(isOnDisk(4)).isFalse();
         assertThat(changes.leaderReport().getVotersList()).isEqualTo(Changes.ids(1, 2, 3));
         assertThat(changes.leaderReport().getStagedServer()).isZero();
@@ -264,7 +263,7 @@ class ReplicaChangesIT {
         changes.transferFrom(former, next);
 
         // At the former leader it has no effect, and is no failure either.
-        hosts.host(former).obey(1, changes.addition(fenced, 4, 1, 2, 3));
+        hosts.tell(former, 1, changes.addition(fenced, 4, 1, 2, 3));
         ReplicaReport added = changes.awaitLeading(
                 "the addition",
                 changes.addition(fenced, 4, 1, 2, 3),
@@ -281,7 +280,7 @@ class ReplicaChangesIT {
         int killed = leading();
         long fenced = changes.fence();
         changes.prepare(fenced, 4);
-        hosts.host(killed).obey(1, changes.addition(fenced, 4, 1, 2, 3));
+        hosts.tell(killed, 1, changes.addition(fenced, 4, 1, 2, 3));
         hosts.kill(killed);
 
         changes.awaitLeading(
@@ -323,7 +322,7 @@ class ReplicaChangesIT {
         assertThat(isOnDisk(dead)).isTrue();
         // An instruction that names a configuration older than it knows itself, or itself, is none.
         ReplicaReport leader = changes.leaderReport();
-        hosts.host(dead).obey(1, changes.cleaning(changes.nextEpoch(), leader.getConfigurationIndex(), 1, 2, 3, 4));
+        hosts.tell(dead, 1, changes.cleaning(changes.nextEpoch(), leader.getConfigurationIndex(), 1, 2, 3, 4));
         await("the refusal", () -> hosts.count(dead, REFUSED) == 1);
         changes.clean(dead);
         assertThat(isOnDisk(dead)).isFalse();

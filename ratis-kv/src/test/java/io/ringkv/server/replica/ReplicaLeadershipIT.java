@@ -83,8 +83,8 @@ class ReplicaLeadershipIT {
     void letsTheVoteOfAFirstVoterCountThatWasLate() {
         hosts.startAll(3);
         Instruction creation = hosts.creation(1, 1, 2, 3);
-        hosts.host(1).obey(1, creation);
-        hosts.host(2).obey(1, creation);
+        hosts.tell(1, 1, creation);
+        hosts.tell(2, 1, creation);
         int leading = hosts.numberOf(hosts.awaitLeader(1));
         hosts.put(1, "a", "1");
         hosts.kill(3 - leading);
@@ -92,7 +92,7 @@ class ReplicaLeadershipIT {
                 "the leader to step down without a majority",
                 () -> !Objects.requireNonNull(hosts.replica(leading, 1)).serving());
 
-        hosts.host(3).obey(1, creation);
+        hosts.tell(3, 1, creation);
 
         hosts.put(1, "b", "2");
         assertThat(hosts.read(leading, 1, "a")).isEqualTo("1");

@@ -191,7 +191,7 @@ class ReplicaRestartIT {
         assertThat(report.getLifeCycle()).isEqualTo("ABSENT");
 
         // Nor by the instruction that created it.
-        hosts.host(3).obey(2, hosts.creation(1, 1, 2, 3));
+        hosts.tell(3, 2, hosts.creation(1, 1, 2, 3));
         await("the refusal", () -> hosts.count(3, "ringkv_instruction_refused_total") == 1);
         assertThat(directory(3, 1).exists()).isFalse();
     }
