@@ -19,7 +19,7 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,17 +45,12 @@ class DoorDiskFullTest {
             .setDelete(true)
             .build();
 
-    private DoorHarness door;
+    @AutoClose
+    private final DoorHarness door = new DoorHarness();
 
     @BeforeEach
-    void open() throws Exception {
-        door = new DoorHarness();
+    void applyAtOnce() {
         door.replica.applyAtOnce();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        door.close();
     }
 
     static Stream<Arguments> growth() {

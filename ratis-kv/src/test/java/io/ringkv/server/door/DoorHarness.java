@@ -33,6 +33,7 @@ import io.ringkv.server.fake.FakeDisk;
 import io.ringkv.server.fake.FakeReplica;
 import io.ringkv.server.fake.FakeReplicaHost;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.InstantSource;
 import java.util.Objects;
@@ -67,11 +68,11 @@ final class DoorHarness implements AutoCloseable {
     private final Server server;
     private final ManagedChannel channel;
 
-    DoorHarness() throws IOException {
+    DoorHarness() {
         this(SETTINGS);
     }
 
-    DoorHarness(DoorSettings settings) throws IOException {
+    DoorHarness(DoorSettings settings) {
         NanoClock clock = NanoClock.system();
         BatchLimits limits = new BatchLimits(64, 512 * 1024, 400_000, 1_000, 2 << 20, 1 << 20);
         ShardBatchers batchers = new ShardBatchers(
@@ -96,13 +97,21 @@ final class DoorHarness implements AutoCloseable {
                 clock,
                 disk));
         service.setState(ServingState.SERVING);
-        server = Channels.listener(new InetSocketAddress("localhost", 0), loops)
-                .addService(service.bind())
-                .build()
-                .start();
+        server = listen();
         timer.runEvery(settings.heartbeatMillis(), service::tick);
         timer.runEvery(settings.sweepMillis(), service::sweep);
         channel = Channels.open(new HostPort("localhost", server.getPort()), clientLoops, clientLoops.group());
+    }
+
+    private Server listen() {
+        try {
+            return Channels.listener(new InetSocketAddress("localhost", 0), loops)
+                    .addService(service.bind())
+                    .build()
+                    .start();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Runs the action on the event loop of the server, as the barrier does. */

@@ -12,23 +12,13 @@ import io.ringkv.rpc.ProtocolRange;
 import io.ringkv.rpc.Welcome;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Whom the door lets open a stream, and what it tells them. */
 class DoorHelloTest {
-    private DoorHarness door;
-
-    @BeforeEach
-    void open() throws Exception {
-        door = new DoorHarness();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        door.close();
-    }
+    @AutoClose
+    private final DoorHarness door = new DoorHarness();
 
     @Test
     void welcomesWithItsIdentityAndBounds() {

@@ -32,22 +32,12 @@ import io.ringkv.server.shard.ShardMeta;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class DoorRefusalTest {
-    private DoorHarness door;
-
-    @BeforeEach
-    void open() throws Exception {
-        door = new DoorHarness();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        door.close();
-    }
+    @AutoClose
+    private final DoorHarness door = new DoorHarness();
 
     @Test
     void refusesUnknownShardsWithTheRecordOfTheMap() {

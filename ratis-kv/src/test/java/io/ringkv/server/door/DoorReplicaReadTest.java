@@ -16,23 +16,13 @@ import io.ringkv.rpc.Request;
 import io.ringkv.server.fake.Await;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.OptionalLong;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 /** Reads that need no leader, or that a replica serves which is opened anew meanwhile. */
 class DoorReplicaReadTest {
-    private DoorHarness door;
-
-    @BeforeEach
-    void open() throws Exception {
-        door = new DoorHarness();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        door.close();
-    }
+    @AutoClose
+    private final DoorHarness door = new DoorHarness();
 
     @Test
     void servesASessionReadOnceTheReplicaIsFreshEnoughLeaderOrNot() {

@@ -23,22 +23,12 @@ import io.ringkv.server.fake.Await;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
 class DoorStreamTest {
-    private DoorHarness door;
-
-    @BeforeEach
-    void open() throws Exception {
-        door = new DoorHarness();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        door.close();
-    }
+    @AutoClose
+    private final DoorHarness door = new DoorHarness();
 
     @Test
     void takesRequestsInTheFrameOfTheHello() {

@@ -23,8 +23,7 @@ import io.ringkv.rpc.ResolveOp;
 import io.ringkv.rpc.ScanOp;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,17 +34,8 @@ class MalformedRequestsTest {
     private static final ByteString HUGE_KEY = ByteString.copyFrom(new byte[Limits.MAX_KEY_BYTES + 1]);
     private static final ByteString HUGE_VALUE = ByteString.copyFrom(new byte[Limits.MAX_VALUE_BYTES + 1]);
 
-    private DoorHarness door;
-
-    @BeforeEach
-    void open() throws Exception {
-        door = new DoorHarness();
-    }
-
-    @AfterEach
-    void close() throws Exception {
-        door.close();
-    }
+    @AutoClose
+    private final DoorHarness door = new DoorHarness();
 
     static Stream<Arguments> wrongWrites() {
         CompareAndSetOp cas = CompareAndSetOp.newBuilder()
