@@ -1,5 +1,5 @@
 # Processes of a cluster: start them, find them again, signal them, wait for them.
-# To be sourced after cluster-layout.sh; uses dir, ringkv, timeout and say and fail of scripts/cluster.
+# To be sourced after cluster-layout.sh; uses root, dir, ringkv, timeout and say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
@@ -35,8 +35,9 @@ command_line_of() { # process
   fi
   case "$id" in
     m*)
-      arguments=(manager --label "$id" --data "$(data_of "$id")" --base-port "$(manager_port "$k")" -D "down-after=10s"
-        -D "member.replace-after=10s")
+      arguments=(manager --label "$id" --data "$(data_of "$id")" --base-port "$(manager_port "$k")")
+      set_unless_told down-after RINGKV_DOWN_AFTER 10s
+      set_unless_told member.replace-after RINGKV_MEMBER_REPLACE_AFTER 10s
       # A shard whose move was cancelled is left alone ten times as long: by default for the rest of most runs.
       [ "$s_instructions" = no ] || set_unless_told operation.retry-after RINGKV_OPERATION_RETRY_AFTER 2s
       # The first managers found the cluster; later ones, and those that have lost their data, stand by in it.
@@ -74,6 +75,16 @@ set_unless_told() { # key, variable, value
   [ -n "${!2:-}" ] || arguments+=(-D "$1=$3")
 }
 
+# Servers refuse the settings of managers, and the reverse. A name that neither knows is left, for both to refuse.
+unset_foreign_settings() { # process
+  local own=$root/conf/server.yaml other=$root/conf/manager.yaml name line
+  case "$1" in m*) own=$root/conf/manager.yaml other=$root/conf/server.yaml ;; esac
+  for name in $(environment_names); do
+    line="^# Environment: $name(;|\$)"
+    if grep -qsE "$line" "$other" && ! grep -qsE "$line" "$own"; then unset "$name"; fi
+  done
+}
+
 launch() { # process: start it unless it runs
   local id=$1 arguments small=${RINGKV_SMALL:-} within=() preloaded='' told=()
   ! is_running "$id" || return 0
@@ -91,6 +102,7 @@ launch() { # process: start it unless it runs
   # A session of its own keeps the terminal's Ctrl-C away from it.
   (
     exec 9>&- # the lock of this script is not inherited
+    unset_foreign_settings "$id"
     [ -z "$small" ] || export RINGKV_SMALL=$small
     # While a hundred shards look for their leaders, the compilers of the managers would take a third of two cores.
     case "$id" in m*) [ "$s_servers" -le 8 ] || export RINGKV_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${RINGKV_JAVA_OPTS:-}" ;; esac
