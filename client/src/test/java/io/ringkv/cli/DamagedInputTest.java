@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Whatever is in a file that a command reads, the command does its work or says what is wrong with the file. */
 final class DamagedInputTest {
-    private static final int ROUNDS = 40;
+    private static final int ROUNDS = 40 * Integer.getInteger("ringkv.fuzz.times", 1);
 
     private final long seed = Long.getLong("ringkv.seed", System.nanoTime());
     private final MemoryClient client = new MemoryClient();

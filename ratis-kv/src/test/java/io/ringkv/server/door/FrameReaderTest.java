@@ -20,6 +20,9 @@ import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
 class FrameReaderTest {
+    /** So many times the rounds of a build. */
+    private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
+
     /** Others in each build; a failure names its own. */
     private static final long FIRST_SEED = Long.getLong("ringkv.seed", System.nanoTime());
 
@@ -36,7 +39,7 @@ class FrameReaderTest {
     void agreesWithProtobufOnDamagedFrames(RepetitionInfo repetition) throws Exception {
         long seed = FIRST_SEED + repetition.getCurrentRepetition();
         Random random = new Random(seed);
-        for (int round = 0; round < 500; round++) {
+        for (int round = 0; round < 500 * TIMES; round++) {
             byte[] bytes = randomFrame(random).toByteArray();
             for (int damage = random.nextInt(4); damage >= 0 && bytes.length > 0; damage--) {
                 bytes[random.nextInt(bytes.length)] = (byte) random.nextInt(256);

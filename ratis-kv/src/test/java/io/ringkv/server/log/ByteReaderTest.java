@@ -8,6 +8,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ByteReaderTest {
+    /** So many times the rounds of a build. */
+    private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
     @Test
     void readsWhatWasWritten() {
@@ -76,7 +78,7 @@ class ByteReaderTest {
 
     @Test
     void randomBytesAreReadOrRefusedButNeverCrash() {
-        for (long seed = 0; seed < 10_000; seed++) {
+        for (long seed = 0; seed < 10_000L * TIMES; seed++) {
             Random random = new Random(seed);
             byte[] bytes = new byte[random.nextInt(16)];
             random.nextBytes(bytes);

@@ -18,6 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** Bytes that a hostile client smuggled into the log must come to a refusal, the same everywhere, never to a crash. */
 class HostileBodiesTest {
+    /** So many times the rounds of a build. */
+    private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
     private static final LogOperationType[] TYPES = {
         LogOperationType.PUT,
@@ -30,7 +32,7 @@ class HostileBodiesTest {
 
     @Test
     void randomBodiesAreRefusedOrApplied() {
-        for (long seed = 0; seed < 300; seed++) {
+        for (long seed = 0; seed < 300L * TIMES; seed++) {
             Random random = new Random(seed);
             ShardFixture shard = ShardFixture.created();
             long session = shard.openSession(1, 1000);
@@ -47,7 +49,7 @@ class HostileBodiesTest {
 
     @Test
     void whatIsAcceptedIsAcceptedByTheGeneratedParserToo() {
-        for (long seed = 0; seed < 2_000; seed++) {
+        for (long seed = 0; seed < 2_000L * TIMES; seed++) {
             Random random = new Random(seed);
             assertNoMoreLenient(seed, random, LogOperationType.PUT, ShardFixture.put("key", "value"), PutOp.parser());
             assertNoMoreLenient(seed, random, LogOperationType.DELETE, ShardFixture.delete("key"), DeleteOp.parser());
@@ -97,7 +99,7 @@ class HostileBodiesTest {
 
     @Test
     void randomNumbersInTheHeaderAreHarmless() {
-        for (long seed = 0; seed < 200; seed++) {
+        for (long seed = 0; seed < 200L * TIMES; seed++) {
             Random random = new Random(seed);
             ShardFixture shard = ShardFixture.created();
             long session = shard.openSession(1, 1000);

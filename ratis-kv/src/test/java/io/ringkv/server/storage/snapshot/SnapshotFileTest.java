@@ -22,6 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Invariant: a snapshot gives back exactly what was put in, or nothing at all. */
 class SnapshotFileTest {
+    /** So many times the rounds of a build. */
+    private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
     @TempDir
     private Path directory;
@@ -110,7 +112,7 @@ class SnapshotFileTest {
         byte[] bytes = Files.readAllBytes(file);
         assertThat(bytes.length).as("several chunks").isGreaterThan(10 * SnapshotFormat.CHUNK_BYTES);
         long first = Long.getLong("ringkv.seed", System.nanoTime());
-        for (long seed = first; seed < first + 150; seed++) {
+        for (long seed = first; seed < first + 150L * TIMES; seed++) {
             Random random = new Random(seed);
             byte[] damaged = damage(bytes, random);
             if (Arrays.equals(damaged, bytes)) {

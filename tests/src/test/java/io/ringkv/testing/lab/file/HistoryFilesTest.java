@@ -27,6 +27,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What is written reads back the same; what cannot be read is named with its line. */
 final class HistoryFilesTest {
+    /** So many times the rounds of a build. */
+    private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
+
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
@@ -86,7 +89,7 @@ final class HistoryFilesTest {
         SplittableRandom random = new SplittableRandom(seed);
         Path edn = directory.resolve("history.edn");
         Path json = directory.resolve("history.jsonl");
-        for (int i = 0; i < 100; i++) {
+        for (int i = 0; i < 100 * TIMES; i++) {
             History history = new RandomHistories(random.split()).next();
             HistoryFiles.writeEdn(history, edn);
             HistoryFiles.writeJsonLines(history, json);
