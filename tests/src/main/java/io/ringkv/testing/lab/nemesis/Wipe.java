@@ -36,7 +36,9 @@ final class Wipe implements Harm {
         cluster.command(List.of("kill", server));
         cluster.command(List.of("wipe", server));
         wiped = true;
-        cluster.tryCommand(List.of("start", server, "--timeout", REFUSED_AFTER_SECONDS));
+        if (cluster.tryCommand(List.of("start", server, "--timeout", REFUSED_AFTER_SECONDS))) {
+            throw new IOException(server + " has lost its data and was let in, though its former self was not removed");
+        }
     }
 
     @Override
