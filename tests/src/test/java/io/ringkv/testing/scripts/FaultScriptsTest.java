@@ -200,7 +200,7 @@ final class FaultScriptsTest {
         machine.script("ringkv", """
                         while [ "$1" != --out ]; do shift; done
                         mkdir -p "$2"
-                        echo '"run"' >"$2/run.json"
+                        touch "$2/doctor.json"
                         echo $$ >lab
                         exec %s 60
                         """.formatted(FreshMachine.realTool("sleep")))
@@ -219,6 +219,22 @@ final class FaultScriptsTest {
                 Files.readString(directory.resolve("tree").resolve("lab")).strip());
         assertThat(ProcessHandle.of(lab)).isEmpty();
         assertThat(machine.calls()).anyMatch(call -> call.startsWith("cluster destroy --yes"));
+    }
+
+    /** The fear: a scenario ends well whatever the lab has found. */
+    @Test
+    void endsAsItsLabDoes() throws Exception {
+        machine.script("ringkv", """
+                        while [ "$1" != --out ]; do shift; done
+                        trap 'exit 8' TERM
+                        mkdir -p "$2"
+                        touch "$2/doctor.json"
+                        while true; do %s 0.05; done
+                        """.formatted(FreshMachine.realTool("sleep")))
+                .script("cluster", "true")
+                .program("sleep", "true");
+
+        assertThat(machine.run("faults/managers-gone").exitCode()).isEqualTo(8);
     }
 
     private List<String> calls(String workload, String nemesis) throws IOException {
