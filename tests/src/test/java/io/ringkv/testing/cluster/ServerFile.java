@@ -19,6 +19,7 @@ enum ServerFile {
     TERM_AND_VOTE("raft/[^/]+/current/raft-meta"),
     PROMISES("raft/[^/]+/promises"),
     CONFIGURATION("raft/[^/]+/current/raft-meta.conf"),
+    CONFIGURATION_COPY("raft/[^/]+/configuration"),
     FIRST_VOTERS("raft/[^/]+/first-voters"),
     SNAPSHOT("raft/[^/]+/sm/snapshot\\.\\d+_\\d+"),
     STORE("store/[^/]+/engine/store-.*"),

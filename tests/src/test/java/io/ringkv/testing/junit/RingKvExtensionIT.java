@@ -1,6 +1,7 @@
 package io.ringkv.testing.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.client.Batch;
 import io.ringkv.client.BlockingRingKvClient;
@@ -8,17 +9,28 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.record.HistoryRecorder;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Which tests share a cluster, and in what state they find it. Each kills the one server that there is. */
+/** Which tests share a cluster, and in what state they find it. Some kill the one server that there is. */
 @RingKvTest(servers = 1, managers = 1, shards = 1)
 final class RingKvExtensionIT {
     private static final List<EmbeddedCluster> SHARED = new ArrayList<>();
+
+    private final Deque<ExtensionContext> contexts = new ArrayDeque<>();
+
+    @RegisterExtension
+    final BeforeEachCallback noteContext = contexts::add;
 
     private final EmbeddedCluster shared;
 
@@ -28,11 +40,11 @@ final class RingKvExtensionIT {
 
     @BeforeEach
     void everyTestFindsItWhole(EmbeddedCluster cluster) {
-        assertThat(cluster.runningServers()).containsExactly("s1");
+        assertThat(cluster.runningServers()).contains("s1");
     }
 
     @AfterAll
-    static void allTestsButOneHadTheSame() {
+    static void allThatUsedItHadTheSame() {
         assertThat(SHARED).hasSize(3).containsOnly(SHARED.get(0));
     }
 
@@ -72,10 +84,37 @@ final class RingKvExtensionIT {
         }
     }
 
+    /** The fear: a user's test passes whatever it has recorded. */
     @Test
-    @RingKvTest(servers = 1, managers = 1, shards = 2)
+    void failsATestWhoseRecordNoOrderExplains(RingKvClient client, HistoryRecorder recorder) {
+        BlockingRingKvClient recorded = recorder.record(client).blocking();
+        Bytes key = Bytes.utf8("changed behind its back");
+        recorded.put(key, Bytes.utf8("one"));
+        client.blocking().put(key, Bytes.utf8("from nowhere"));
+        recorded.get(key);
+
+        // A key is accused once, so this test passes when JUnit calls the same afterwards.
+        assertThatThrownBy(() -> new RingKvExtension().afterEach(contexts.getLast()))
+                .isInstanceOf(AssertionError.class)
+                .hasMessageContaining("changed behind its back");
+    }
+
+    @Nested
+    @RingKvTest(servers = 1, managers = 1, shards = 1, perMethod = true)
+    final class PerMethod {
+        @RepeatedTest(2)
+        void findsNothingOfTheOneBefore(RingKvClient client) {
+            Bytes key = Bytes.utf8("tests");
+            assertThat(client.blocking().get(key).value()).isEmpty();
+            client.blocking().increment(key, 1);
+        }
+    }
+
+    @Test
+    @RingKvTest(servers = 2, managers = 1, shards = 3, replicationFactor = 1)
     void hasItsOwn(EmbeddedCluster cluster, RingKvClient client) {
         assertThat(cluster).isNotSameAs(shared);
-        assertThat(client.blocking().shardMap().shards()).hasSize(2);
+        assertThat(client.blocking().shardMap().shards()).hasSize(3);
+        assertThat(client.blocking().shardMap().replicationFactor()).isEqualTo(1);
     }
 }

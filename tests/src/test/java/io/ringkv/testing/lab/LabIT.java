@@ -176,6 +176,13 @@ final class LabIT {
         assertThat(err.toString(StandardCharsets.UTF_8)).contains("SAFETY_REFUSED");
     }
 
+    @Test
+    void refusesToShrinkWhatItCannotDoAgain() {
+        assertThat(ringkv("lab", "run", "--shrink", "--endpoints", cluster.endpoints()))
+                .isEqualTo(2);
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("--shrink does the run again");
+    }
+
     private int ringkv(String... words) {
         return CommandCall.run(out, err, Map.of(), words);
     }

@@ -213,6 +213,11 @@ public final class LabRunCommand extends RingKvTask {
                     ErrorCode.SAFETY_REFUSED,
                     "--servers is for a cluster of its own, and --nemesis for that or for one named by --cluster");
         }
+        if (shrink && !ownCluster) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "--shrink does the run again on new clusters: it needs --nemesis, and no --cluster or --endpoints");
+        }
         RunPlan plan = plan();
         RunTalk talk = new RunTalk(console);
         PlanDocument document = ownCluster ? onOwn(plan, talk) : onOther(plan, talk);

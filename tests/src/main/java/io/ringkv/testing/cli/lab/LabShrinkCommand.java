@@ -45,7 +45,7 @@ public final class LabShrinkCommand extends RingKvTask {
         PlanDocument plan = PlanDocument.read(run, "");
         if (plan.servers() == 0) {
             throw new RingKvException(
-                    ErrorCode.SAFETY_REFUSED, run + " was no run on a cluster of its own: nothing was done to it");
+                    ErrorCode.SAFETY_REFUSED, run + " was no run on a cluster of its own: only those are shrunk");
         }
         Path history = run.resolve("history.jsonl");
         if (!Files.exists(history)) {
