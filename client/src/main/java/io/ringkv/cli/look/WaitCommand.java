@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
         description = {
             "Wait until the cluster is as wanted. Exit code 8 when time is over.",
             "ready: nothing is wrong. replicated: each shard has all its replicas.",
-            "balanced: nothing is under way, and the manager wants to move nothing.",
+            "balanced: nothing is under way, and the manager wants to move nothing, nor waits for a silent server.",
             "A server that is JOINING keeps the cluster from all three.",
             "joined: the processes at --members answer, and the manager has heard them since they started."
         },
@@ -221,10 +221,11 @@ public final class WaitCommand extends ClientCommand {
                 .build();
         try {
             ClusterPlan plan = client.admin().ask(question, patience).get().getPlan();
-            return plan.getStepsTotal() == 0
-                    ? null
-                    : "the manager wants to do " + plan.getStepsTotal() + " more operations, first: "
-                            + plan.getSteps(0).getReason();
+            if (plan.getStepsTotal() > 0) {
+                return "the manager wants to do " + plan.getStepsTotal() + " more operations, first: "
+                        + plan.getSteps(0).getReason();
+            }
+            return plan.getProvisional().isEmpty() ? null : plan.getProvisional();
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RingKvException failure) {
                 throw failure;

@@ -163,6 +163,16 @@ final class OperationCommandsTest {
     }
 
     @Test
+    void waitDoesNotTrustAnEmptyPlanThatIsProvisional() {
+        client.status = status().build();
+        client.answers = question -> Answer.newBuilder()
+                .setPlan(ClusterPlan.newBuilder().setProvisional("server s2 is SUSPECT"))
+                .build();
+
+        assertMissing("balanced", "server s2 is SUSPECT");
+    }
+
+    @Test
     void waitWantsMembersForJoinedAndOnlyForThat() {
         assertThat(CommandRun.of(client, "wait", "--for", "joined").err()).contains("INVALID_ARGUMENT", "--members");
         assertThat(CommandRun.of(client, "wait", "--for", "ready", "--members", "localhost:1")

@@ -11,6 +11,7 @@ import io.ringkv.manager.placement.Plan;
 import io.ringkv.manager.placement.PlannedChange;
 import io.ringkv.manager.placement.Proposal;
 import io.ringkv.manager.placement.ServerView;
+import io.ringkv.manager.placement.Unrest;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ClusterPlan;
@@ -49,7 +50,8 @@ final class PlanAnswers {
                 .setBytesCopied(plan.cost().bytesCopied())
                 .setLeaderChanges(plan.cost().leaderChanges())
                 .setLowestReplicas(plan.cost().lowestReplicas())
-                .setEstimatedMillis(plan.cost().estimatedMillis());
+                .setEstimatedMillis(plan.cost().estimatedMillis())
+                .setProvisional(Unrest.of(view).orElse(""));
         plan.steps().stream().limit(STEPS_TOLD).forEach(step -> told.addSteps(toMessage(plan.result(), step)));
         plan.remaining().stream().limit(FINDINGS_TOLD).map(Finding::sentence).forEach(told::addRemaining);
         return Answer.newBuilder().setPlan(told).build();
