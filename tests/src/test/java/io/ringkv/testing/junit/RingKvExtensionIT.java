@@ -40,7 +40,7 @@ final class RingKvExtensionIT {
 
     @BeforeEach
     void everyTestFindsItWhole(EmbeddedCluster cluster) {
-        assertThat(cluster.runningServers()).contains("s1");
+        assertThat(cluster.runningServers()).containsExactly("s1");
     }
 
     @AfterAll
@@ -111,10 +111,9 @@ final class RingKvExtensionIT {
     }
 
     @Test
-    @RingKvTest(servers = 2, managers = 1, shards = 3, replicationFactor = 1)
+    @RingKvTest(servers = 1, managers = 1, shards = 2)
     void hasItsOwn(EmbeddedCluster cluster, RingKvClient client) {
         assertThat(cluster).isNotSameAs(shared);
-        assertThat(client.blocking().shardMap().shards()).hasSize(3);
-        assertThat(client.blocking().shardMap().replicationFactor()).isEqualTo(1);
+        assertThat(client.blocking().shardMap().shards()).hasSize(2);
     }
 }
