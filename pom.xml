@@ -20,10 +20,15 @@
   </licenses>
 
   <modules>
-    <module>client</module>
-    <module>ratis-kv</module>
+    <module>client/library</module>
+    <module>client/cli</module>
+    <module>ratis-kv/runtime</module>
+    <module>ratis-kv/server</module>
     <module>shard-manager</module>
-    <module>tests</module>
+    <module>tests/testkit</module>
+    <module>tests/lab</module>
+    <module>ratis-kv/app</module>
+    <module>tests/integration</module>
   </modules>
 
   <properties>
@@ -31,6 +36,10 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
+
+    <distribution.name>ringkv-${project.version}</distribution.name>
+    <!-- The root of the source tree; tests get it as a system property. -->
+    <ringkv.root>${maven.multiModuleProjectDirectory}</ringkv.root>
 
     <!-- Filled by JaCoCo in the profile "coverage". -->
     <argLine />
@@ -96,13 +105,45 @@
 
       <dependency>
         <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-app</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-cli</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
         <artifactId>ringkv-client</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-client</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-lab</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-manager</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-runtime</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-runtime</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>io.ringkv</groupId>
@@ -262,19 +303,25 @@
     </dependencies>
   </dependencyManagement>
 
+  <dependencies>
+    <dependency>
+      <groupId>org.assertj</groupId>
+      <artifactId>assertj-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>ch.qos.logback</groupId>
+      <artifactId>logback-classic</artifactId>
+      <scope>test</scope>
+    </dependency>
+  </dependencies>
+
   <build>
-    <testResources>
-      <testResource>
-        <directory>src/test/resources</directory>
-      </testResource>
-      <!-- One logging configuration for the tests of all modules. -->
-      <testResource>
-        <directory>${maven.multiModuleProjectDirectory}/tests/src/test/resources</directory>
-        <includes>
-          <include>logback-test.xml</include>
-        </includes>
-      </testResource>
-    </testResources>
     <pluginManagement>
       <plugins>
         <plugin>
@@ -464,6 +511,7 @@
             <trimStackTrace>false</trimStackTrace>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.defaultTimeout}</junit.jupiter.execution.timeout.default>
+              <ringkv.root>${ringkv.root}</ringkv.root>
             </systemPropertyVariables>
           </configuration>
           <executions>
@@ -516,6 +564,7 @@
             </includes>
             <systemPropertyVariables>
               <junit.jupiter.execution.timeout.default>${test.defaultTimeout}</junit.jupiter.execution.timeout.default>
+              <ringkv.root>${ringkv.root}</ringkv.root>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -529,7 +578,8 @@
               <include>io/ringkv/**</include>
             </includes>
             <excludes>
-              <exclude>io/ringkv/rpc/**</exclude>
+              <exclude>io/ringkv/*/proto/*</exclude>
+              <exclude>io/ringkv/rpc/*</exclude>
             </excludes>
           </configuration>
           <executions>
@@ -572,6 +622,54 @@
   </build>
 
   <profiles>
+    <!-- Modules with .proto files. -->
+    <profile>
+      <id>protocol</id>
+      <activation>
+        <file>
+          <exists>src/main/proto</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>io.github.ascopes</groupId>
+            <artifactId>protobuf-maven-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <!-- Generated code is compiled first and by itself: the warnings we treat as errors are about our own code. -->
+              <execution>
+                <id>compile-protocol</id>
+                <goals>
+                  <goal>compile</goal>
+                </goals>
+                <phase>process-sources</phase>
+                <configuration>
+                  <annotationProcessorPaths combine.self="override" />
+                  <compileSourceRoots>
+                    <compileSourceRoot>${project.build.directory}/generated-sources/protobuf</compileSourceRoot>
+                  </compileSourceRoots>
+                  <compilerArgs combine.self="override" />
+                  <proc>none</proc>
+                  <showWarnings>false</showWarnings>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-compile</id>
+                <configuration>
+                  <compileSourceRoots>
+                    <compileSourceRoot>${project.build.sourceDirectory}</compileSourceRoot>
+                  </compileSourceRoots>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- mvn verify -Dsoak: also the tests that take long. -->
     <profile>
       <id>soak</id>

@@ -8,9 +8,8 @@
 build_is_fresh() { # root, marker
   local newer
   [ -f "$2" ] || return 1
-  newer=$(cd "$1" && find pom.xml .mvn client/pom.xml client/src/main ratis-kv/pom.xml ratis-kv/src/main \
-    shard-manager/pom.xml shard-manager/src/main tests/pom.xml tests/src/main tests/src/assembly conf scripts \
-    -newer "$2" -print -quit 2>/dev/null)
+  newer=$(cd "$1" && find pom.xml .mvn conf scripts {client/*,ratis-kv/*,shard-manager,tests/{testkit,lab}}/{pom.xml,src/main} \
+    ratis-kv/app/src/assembly -newer "$2" -print -quit 2>/dev/null)
   [ -z "$newer" ]
 }
 
@@ -50,14 +49,14 @@ build_now() { # root
   toolchain_say "building RingKV (first run takes some minutes) ..."
   # The marker is as old as the start of the build: what changes meanwhile counts as newer.
   touch "$marker"
-  if ! (cd "$1" && "$MVN" -B -ntp -pl tests -am package -Dmaven.test.skip -Dspotless.check.skip \
+  if ! (cd "$1" && "$MVN" -B -ntp -pl ratis-kv/app -am package -Dmaven.test.skip -Dspotless.check.skip \
     -Ddistribution.archive.skip) >"$log" 2>&1 </dev/null; then
     grep '^\[ERROR\]' "$log" | head -n 20 >&2 || tail -n 20 "$log" >&2
     toolchain_say "ringkv: the build failed; all of its output is in $log"
     return 1
   fi
   version=$(sed -n 's/^  <version>\(.*\)<\/version>/\1/p' "$1/pom.xml" | head -n 1)
-  built=$1/tests/target/ringkv-$version
+  built=$1/target/ringkv-$version
   copy=$1/target/ringkv/$(date +%Y%m%d-%H%M%S)-$$
   cp -R "$built" "$copy"
   mv "$marker" "$copy/.built"

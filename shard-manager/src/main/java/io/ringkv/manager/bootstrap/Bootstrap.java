@@ -9,9 +9,9 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.log.StateMessages;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ManagerJoinReply;
@@ -105,7 +105,7 @@ public final class Bootstrap {
     /** A request of the coordinating member. */
     public CompletionStage<ManagerJoinReply> join(ManagerJoinRequest request) {
         return onWorker(() -> {
-            Founding founding = founding(request);
+            BootstrapRecord founding = founding(request);
             if (request.getComplete()) {
                 membership.complete(founding);
             } else {
@@ -132,10 +132,10 @@ public final class Bootstrap {
         }
     }
 
-    private Founding founding(ManagerJoinRequest request) {
-        Founding founding;
+    private BootstrapRecord founding(ManagerJoinRequest request) {
+        BootstrapRecord founding;
         try {
-            founding = new Founding(
+            founding = new BootstrapRecord(
                     IdMessages.clusterId(request.getClusterId()),
                     IdMessages.groupId(request.getGroupId()),
                     request.getManagersList().stream()
@@ -164,10 +164,10 @@ public final class Bootstrap {
     }
 
     private CompletionStage<BootstrapReply> begin(BootstrapRequest request) {
-        WantedCluster wanted = WantedCluster.of(request);
+        BootstrapSpec wanted = BootstrapSpec.of(request);
         ClusterState present = state.get();
         if (present.exists()) {
-            Founding founding = present.requireFounding();
+            BootstrapRecord founding = present.requireFounding();
             wanted.checkAgainst(founding, identify(unknownAddresses(wanted, founding)));
             return CompletableFuture.completedFuture(
                     reply(founding, present.managers().members(), false));
@@ -191,7 +191,7 @@ public final class Bootstrap {
         return CompletableFuture.completedFuture(coordinate(wanted, members));
     }
 
-    private static List<HostPort> unknownAddresses(WantedCluster wanted, Founding founding) {
+    private static List<HostPort> unknownAddresses(BootstrapSpec wanted, BootstrapRecord founding) {
         List<String> known =
                 founding.managers().stream().map(ManagerRecord::clientAddress).toList();
         return wanted.addresses().stream()
@@ -210,13 +210,13 @@ public final class Bootstrap {
         return FoundMember.lowestFirst(found);
     }
 
-    private BootstrapReply coordinate(WantedCluster wanted, List<FoundMember> members) {
+    private BootstrapReply coordinate(BootstrapSpec wanted, List<FoundMember> members) {
         boolean[] minted = {false};
-        Founding before = membership.founding();
+        BootstrapRecord before = membership.founding();
         FoundMember.checkFree(members, before);
-        Founding founding = membership.found(() -> {
+        BootstrapRecord founding = membership.found(() -> {
             minted[0] = true;
-            return new Founding(clusters.get(), groups.get(), FoundMember.labelled(members), wanted.settings());
+            return new BootstrapRecord(clusters.get(), groups.get(), FoundMember.labelled(members), wanted.settings());
         });
         wanted.checkAgainst(founding, members);
         ManagerJoinRequest.Builder join = ManagerJoinRequest.newBuilder()
@@ -231,14 +231,14 @@ public final class Bootstrap {
     }
 
     /** Returns when every other founder has promised itself to this cluster, and fails if one has not. */
-    private void joinOthers(Founding founding, ManagerJoinRequest request) {
+    private void joinOthers(BootstrapRecord founding, ManagerJoinRequest request) {
         callOthers(founding, request).forEach((address, call) -> {
             ManagerJoinReply unused = ManagerPeers.await(call, "having " + address + " join");
         });
     }
 
     /** Tells all founders that the cluster may be created. One that does not hear it learns of the cluster from its log. */
-    private void complete(Founding founding, ManagerJoinRequest request) {
+    private void complete(BootstrapRecord founding, ManagerJoinRequest request) {
         Map<String, CompletableFuture<ManagerJoinReply>> calls = callOthers(founding, request);
         membership.complete(founding);
         calls.forEach((address, call) -> {
@@ -250,7 +250,8 @@ public final class Bootstrap {
         });
     }
 
-    private Map<String, CompletableFuture<ManagerJoinReply>> callOthers(Founding founding, ManagerJoinRequest request) {
+    private Map<String, CompletableFuture<ManagerJoinReply>> callOthers(
+            BootstrapRecord founding, ManagerJoinRequest request) {
         ManagerId own = self.get().id();
         Map<String, CompletableFuture<ManagerJoinReply>> calls = new LinkedHashMap<>();
         for (ManagerRecord manager : founding.managers()) {
@@ -275,7 +276,7 @@ public final class Bootstrap {
         }
     }
 
-    private static BootstrapReply reply(Founding founding, List<ManagerRecord> members, boolean isNew) {
+    private static BootstrapReply reply(BootstrapRecord founding, List<ManagerRecord> members, boolean isNew) {
         ClusterSettings settings = founding.settings();
         BootstrapReply.Builder reply = BootstrapReply.newBuilder()
                 .setClusterId(IdMessages.toBytes(founding.cluster()))

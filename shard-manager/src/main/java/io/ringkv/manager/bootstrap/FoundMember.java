@@ -6,7 +6,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.manager.state.Founding;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
@@ -64,7 +64,7 @@ record FoundMember(
      *
      * @param founding of the coordinating member, null if it has none yet
      */
-    static void checkFree(List<FoundMember> members, @Nullable Founding founding) {
+    static void checkFree(List<FoundMember> members, @Nullable BootstrapRecord founding) {
         for (FoundMember member : members) {
             ClusterId cluster = member.cluster();
             if (cluster != null && (founding == null || !cluster.equals(founding.cluster()))) {

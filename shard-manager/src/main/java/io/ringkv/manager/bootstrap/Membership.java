@@ -5,11 +5,11 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.identity.JoinRecord;
 import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.identity.RunMarker;
-import io.ringkv.manager.identity.Standing;
 import io.ringkv.manager.raft.ManagerRaft;
-import io.ringkv.manager.state.Founding;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.process.DataDirectory;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -29,7 +29,7 @@ public final class Membership {
 
     private final DataDirectory<ManagerIdentity> directory;
     private final ManagerRaft raft;
-    private final Consumer<Founding> onComplete;
+    private final Consumer<BootstrapRecord> onComplete;
     private final Runnable onGone;
     private final RunMarker marker;
     private boolean isOpen;
@@ -45,7 +45,7 @@ public final class Membership {
             DataDirectory<ManagerIdentity> directory,
             ManagerRaft raft,
             RunMarker marker,
-            Consumer<Founding> onComplete,
+            Consumer<BootstrapRecord> onComplete,
             Runnable onGone) {
         this.directory = directory;
         this.raft = raft;
@@ -55,7 +55,7 @@ public final class Membership {
     }
 
     /** The founding this member has promised to be part of; null before, and of one that came later. */
-    public synchronized @Nullable Founding founding() {
+    public synchronized @Nullable BootstrapRecord founding() {
         return directory.identity().founding();
     }
 
@@ -84,9 +84,9 @@ public final class Membership {
      * @return the founding that counts
      * @throws RingKvException {@code ALREADY_BOOTSTRAPPED} if this member belongs to another cluster
      */
-    public synchronized Founding found(Supplier<Founding> minted) {
+    public synchronized BootstrapRecord found(Supplier<BootstrapRecord> minted) {
         ManagerIdentity identity = directory.identity();
-        Founding present = identity.founding();
+        BootstrapRecord present = identity.founding();
         if (present == null) {
             if (identity.standing() != null) {
                 throw Bootstrap.promisedElsewhere(
@@ -104,8 +104,8 @@ public final class Membership {
      *
      * @throws RingKvException {@code ALREADY_BOOTSTRAPPED} if this member belongs to another cluster
      */
-    public synchronized void join(Founding founding) {
-        Founding present = directory.identity().founding();
+    public synchronized void join(BootstrapRecord founding) {
+        BootstrapRecord present = directory.identity().founding();
         if (present != null && !present.equals(founding)) {
             throw Bootstrap.promisedElsewhere("Manager " + directory.identity().id() + " belongs to cluster "
                     + present.cluster() + " and cannot join " + founding.cluster());
@@ -117,7 +117,7 @@ public final class Membership {
      * Every founder has joined: this one may create the cluster if it leads. That is not kept for the next run, in which the log
      * holds the cluster, or else the bootstrap has to be repeated.
      */
-    public synchronized void complete(Founding founding) {
+    public synchronized void complete(BootstrapRecord founding) {
         join(founding);
         onComplete.accept(founding);
     }
@@ -128,9 +128,9 @@ public final class Membership {
         if (identity.founding() != null || identity.isGone()) {
             return;
         }
-        Standing standing = identity.standing();
+        JoinRecord standing = identity.standing();
         directory.store(identity.withStanding(
-                standing == null ? new Standing(cluster, null, record, 0) : standing.with(record)));
+                standing == null ? new JoinRecord(cluster, null, record, 0) : standing.with(record)));
     }
 
     /** This manager is no member any more, and will never be one again under its id. */
@@ -154,9 +154,9 @@ public final class Membership {
             ClusterId cluster, GroupId group, ManagerRecord record, long change, long termFloor) {
         ManagerIdentity identity = directory.identity();
         checkMeant(identity, cluster, record, change);
-        Standing present = identity.standing();
-        Standing standing =
-                (present == null ? new Standing(cluster, null, record, 0) : present).prepared(group, record, change);
+        JoinRecord present = identity.standing();
+        JoinRecord standing =
+                (present == null ? new JoinRecord(cluster, null, record, 0) : present).prepared(group, record, change);
         directory.store(identity.withStanding(standing));
         if (!identity.isMember()) {
             raft.makeJoiningLog(group, termFloor);
@@ -194,7 +194,7 @@ public final class Membership {
         if (isOpen || group == null) {
             return;
         }
-        Founding founding = identity.founding();
+        BootstrapRecord founding = identity.founding();
         boolean hasLog = raft.hasLog(group);
         if (identity.isMember() && !hasLog) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)

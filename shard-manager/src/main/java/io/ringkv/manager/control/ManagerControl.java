@@ -6,13 +6,16 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.manager.control.admin.AdminHandler;
+import io.ringkv.manager.control.admin.StatusReport;
 import io.ringkv.manager.state.Applied;
-import io.ringkv.manager.state.ClusterCommand;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.manager.state.CreateCluster;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.CreateCluster;
 import io.ringkv.process.Threads;
+import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
@@ -22,7 +25,6 @@ import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
-import io.ringkv.rpc.support.ShardMapPublisher;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -56,14 +58,14 @@ public final class ManagerControl {
     private final NanoClock clock;
     private final ScheduledExecutorService thread;
     private final AtomicInteger pending = new AtomicInteger();
-    private final ServerDesk desk;
-    private final AdminDesk adminDesk;
+    private final HeartbeatHandler desk;
+    private final AdminHandler adminDesk;
 
-    private volatile @Nullable Founding founding;
+    private volatile @Nullable BootstrapRecord founding;
     private volatile @Nullable ManagerRecord elsewhere;
 
     // Below: control thread only.
-    private @Nullable LeaderDuties duties;
+    private @Nullable ClusterController duties;
     private boolean isFounding;
     private long seenEvents;
     private long lastTickNanos;
@@ -95,8 +97,8 @@ public final class ManagerControl {
         this.wallClock = Objects.requireNonNull(wallClock, "wallClock");
         this.clock = Objects.requireNonNull(clock, "clock");
         this.thread = Objects.requireNonNull(thread, "thread");
-        this.desk = new ServerDesk(log, this::propose);
-        this.adminDesk = new AdminDesk(log, this::propose);
+        this.desk = new HeartbeatHandler(log, this::propose);
+        this.adminDesk = new AdminHandler(log, this::propose);
     }
 
     /** Begins to tick. */
@@ -107,7 +109,7 @@ public final class ManagerControl {
     }
 
     /** Says how the cluster is to be created, if this member comes to lead a log without one: only when all founders agree. */
-    public void setFounding(Founding wanted) {
+    public void setFounding(BootstrapRecord wanted) {
         founding = wanted;
         run(this::follow);
     }
@@ -154,7 +156,7 @@ public final class ManagerControl {
             return log.state().exists() ? null : elsewhere;
         }
         ManagerRecord logged = log.state().managers().manager(leader);
-        Founding founded = founding;
+        BootstrapRecord founded = founding;
         if (logged != null || founded == null) {
             return logged;
         }
@@ -207,7 +209,7 @@ public final class ManagerControl {
         }
         if (duties == null || duties.term() != leadership.term()) {
             LOG.info("event=leadership manager={} term={} ringEpoch={}", self, leadership.term(), state.ringEpoch());
-            duties = new LeaderDuties(leadership.term(), settings, state, this::propose, thread, maps, groups);
+            duties = new ClusterController(leadership.term(), settings, state, this::propose, thread, maps, groups);
         } else if (isNews) {
             duties.stateChanged(state);
         }
@@ -215,7 +217,7 @@ public final class ManagerControl {
     }
 
     private void createCluster(ClusterState state) {
-        Founding wanted = founding;
+        BootstrapRecord wanted = founding;
         if (wanted == null || isFounding || state.exists()) {
             return;
         }

@@ -1,12 +1,12 @@
 package io.ringkv.manager.control;
 
 import io.ringkv.manager.state.Applied;
-import io.ringkv.manager.state.ClusterCommand;
+import io.ringkv.manager.state.command.ClusterCommand;
 import java.util.concurrent.CompletionStage;
 
 /** Puts commands into the log in the name of this member. */
 @FunctionalInterface
-interface Proposer {
+public interface Proposer {
 
     /**
      * Proposes a command.

@@ -1,7 +1,7 @@
 package io.ringkv.manager.identity;
 
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
+import io.ringkv.file.DurableFiles;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.manager.state.Founding;
+import io.ringkv.manager.state.BootstrapRecord;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
  * @param isGone it was told that it is no member any more: its log is of no use, and its id is never used again
  */
 public record ManagerIdentity(
-        ManagerId id, @Nullable Founding founding, @Nullable Standing standing, boolean isMember, boolean isGone) {
+        ManagerId id,
+        @Nullable BootstrapRecord founding,
+        @Nullable JoinRecord standing,
+        boolean isMember,
+        boolean isGone) {
 
     /** @throws IllegalArgumentException if it is a member of nothing, or no founding member of its group */
     public ManagerIdentity {
@@ -44,12 +48,12 @@ public record ManagerIdentity(
     }
 
     /** The same manager as founding member of a cluster. */
-    public ManagerIdentity withFounding(Founding founded) {
+    public ManagerIdentity withFounding(BootstrapRecord founded) {
         return new ManagerIdentity(id, founded, null, false, isGone);
     }
 
     /** The same manager, as it belongs to a cluster that others founded. */
-    public ManagerIdentity withStanding(Standing newStanding) {
+    public ManagerIdentity withStanding(JoinRecord newStanding) {
         return new ManagerIdentity(id, founding, newStanding, isMember, isGone);
     }
 

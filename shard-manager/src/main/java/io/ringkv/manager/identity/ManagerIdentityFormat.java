@@ -4,11 +4,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.manager.log.StateMessages;
-import io.ringkv.manager.state.Founding;
+import io.ringkv.manager.proto.StoredFounding;
+import io.ringkv.manager.proto.StoredStanding;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.process.IdentityFormat;
 import io.ringkv.process.IdentityLines;
-import io.ringkv.rpc.StoredFounding;
-import io.ringkv.rpc.StoredStanding;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
@@ -32,16 +32,16 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
     @Override
     public IdentityLines write(ManagerIdentity identity) {
         IdentityLines lines = IdentityLines.NONE.with("manager", identity.id().toString());
-        Founding founding = identity.founding();
+        BootstrapRecord founding = identity.founding();
         if (founding != null) {
             byte[] message = StateMessages.toMessage(founding).toByteArray();
             lines = lines.with("cluster", founding.cluster().toString())
                     .with("group", founding.managerGroup().toString())
                     .with("founding", Base64.getEncoder().encodeToString(message));
         }
-        Standing standing = identity.standing();
+        JoinRecord standing = identity.standing();
         if (standing != null) {
-            byte[] message = StandingMessages.toMessage(standing).toByteArray();
+            byte[] message = JoinRecordMessages.toMessage(standing).toByteArray();
             lines = lines.with("cluster", standing.cluster().toString())
                     .with("label", standing.record().label())
                     .with("standing", Base64.getEncoder().encodeToString(message));
@@ -60,7 +60,7 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
                 Boolean.parseBoolean(lines.find("gone")));
     }
 
-    private static @Nullable Founding founding(@Nullable String encoded) {
+    private static @Nullable BootstrapRecord founding(@Nullable String encoded) {
         if (encoded == null) {
             return null;
         }
@@ -72,12 +72,12 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
         }
     }
 
-    private static @Nullable Standing standing(@Nullable String encoded) {
+    private static @Nullable JoinRecord standing(@Nullable String encoded) {
         if (encoded == null) {
             return null;
         }
         try {
-            return StandingMessages.fromMessage(
+            return JoinRecordMessages.fromMessage(
                     StoredStanding.parseFrom(Base64.getDecoder().decode(encoded)));
         } catch (InvalidProtocolBufferException | RingKvException e) {
             throw new IllegalArgumentException("the standing cannot be read", e);

@@ -5,45 +5,45 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.manager.state.AdvanceManagerChange;
-import io.ringkv.manager.state.AdvanceOperation;
-import io.ringkv.manager.state.CancelOperation;
-import io.ringkv.manager.state.ClusterCommand;
+import io.ringkv.manager.proto.CountMaintenanceCommand;
+import io.ringkv.manager.proto.CreateClusterCommand;
+import io.ringkv.manager.proto.DrainServerCommand;
+import io.ringkv.manager.proto.EndMaintenanceCommand;
+import io.ringkv.manager.proto.MaintainServerCommand;
+import io.ringkv.manager.proto.ManagerEntry;
+import io.ringkv.manager.proto.MarkServerCommand;
+import io.ringkv.manager.proto.PlaceShardsCommand;
+import io.ringkv.manager.proto.RegisterServerCommand;
+import io.ringkv.manager.proto.RemoveServerCommand;
+import io.ringkv.manager.proto.SetReplicationFactorCommand;
+import io.ringkv.manager.proto.SettleLeadersCommand;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.manager.state.ConfirmCleaning;
-import io.ringkv.manager.state.CountMaintenance;
-import io.ringkv.manager.state.CreateCluster;
-import io.ringkv.manager.state.DrainServer;
-import io.ringkv.manager.state.EndMaintenance;
-import io.ringkv.manager.state.ForgetStandby;
 import io.ringkv.manager.state.LoggedCommand;
-import io.ringkv.manager.state.MaintainServer;
-import io.ringkv.manager.state.MarkServer;
-import io.ringkv.manager.state.OrderCleaning;
-import io.ringkv.manager.state.PauseOperations;
-import io.ringkv.manager.state.PlaceShards;
-import io.ringkv.manager.state.RecoverShard;
-import io.ringkv.manager.state.RegisterServer;
-import io.ringkv.manager.state.RegisterStandby;
-import io.ringkv.manager.state.RemoveServer;
-import io.ringkv.manager.state.SetReplicationFactor;
-import io.ringkv.manager.state.SettleLeaders;
-import io.ringkv.manager.state.StartManagerChange;
-import io.ringkv.manager.state.StartOperation;
-import io.ringkv.manager.state.UndoOperation;
-import io.ringkv.rpc.CountMaintenanceCommand;
-import io.ringkv.rpc.CreateClusterCommand;
-import io.ringkv.rpc.DrainServerCommand;
-import io.ringkv.rpc.EndMaintenanceCommand;
-import io.ringkv.rpc.MaintainServerCommand;
-import io.ringkv.rpc.ManagerEntry;
-import io.ringkv.rpc.MarkServerCommand;
-import io.ringkv.rpc.PlaceShardsCommand;
-import io.ringkv.rpc.RegisterServerCommand;
-import io.ringkv.rpc.RemoveServerCommand;
+import io.ringkv.manager.state.command.AdvanceManagerChange;
+import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ConfirmDeletion;
+import io.ringkv.manager.state.command.CountMaintenance;
+import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.DrainServer;
+import io.ringkv.manager.state.command.EndMaintenance;
+import io.ringkv.manager.state.command.ForgetStandby;
+import io.ringkv.manager.state.command.MaintainServer;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.OrderDeletion;
+import io.ringkv.manager.state.command.PauseOperations;
+import io.ringkv.manager.state.command.PlaceShards;
+import io.ringkv.manager.state.command.RecoverShard;
+import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.SetReplicationFactor;
+import io.ringkv.manager.state.command.SettleLeaders;
+import io.ringkv.manager.state.command.StartManagerChange;
+import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.UndoOperation;
 import io.ringkv.rpc.ServerRecord;
-import io.ringkv.rpc.SetReplicationFactorCommand;
-import io.ringkv.rpc.SettleLeadersCommand;
 
 /** Entries of the manager's log as bytes. */
 public final class EntryCodec {
@@ -284,12 +284,12 @@ public final class EntryCodec {
         }
 
         @Override
-        public ManagerEntry.Builder orderCleaning(OrderCleaning command) {
+        public ManagerEntry.Builder orderCleaning(OrderDeletion command) {
             return entry.setOrderCleaning(OperationCommandMessages.toMessage(command));
         }
 
         @Override
-        public ManagerEntry.Builder confirmCleaning(ConfirmCleaning command) {
+        public ManagerEntry.Builder confirmCleaning(ConfirmDeletion command) {
             return entry.setConfirmCleaning(OperationCommandMessages.toMessage(command));
         }
 

@@ -3,43 +3,43 @@ package io.ringkv.manager.log;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.manager.state.CleaningDone;
-import io.ringkv.manager.state.CleaningOrdered;
-import io.ringkv.manager.state.ClusterCreated;
-import io.ringkv.manager.state.ClusterEvent;
-import io.ringkv.manager.state.LeadersSettled;
-import io.ringkv.manager.state.MaintenanceSet;
-import io.ringkv.manager.state.ManagersChanged;
-import io.ringkv.manager.state.OperationChanged;
-import io.ringkv.manager.state.OperationsPaused;
+import io.ringkv.manager.proto.CleaningDoneEvent;
+import io.ringkv.manager.proto.CleaningOrderedEvent;
+import io.ringkv.manager.proto.ClusterCreatedEvent;
+import io.ringkv.manager.proto.LeadersSettledEvent;
+import io.ringkv.manager.proto.MaintenanceSetEvent;
+import io.ringkv.manager.proto.ManagerEvent;
+import io.ringkv.manager.proto.OperationChangedEvent;
+import io.ringkv.manager.proto.OperationsPausedEvent;
+import io.ringkv.manager.proto.ReplicasChangedEvent;
+import io.ringkv.manager.proto.ReplicationFactorSetEvent;
+import io.ringkv.manager.proto.ServerDrainSetEvent;
+import io.ringkv.manager.proto.ServerMarkedEvent;
+import io.ringkv.manager.proto.ServerRegisteredEvent;
+import io.ringkv.manager.proto.ServerRemovedEvent;
+import io.ringkv.manager.proto.ShardsPlacedEvent;
+import io.ringkv.manager.proto.StandbyForgottenEvent;
+import io.ringkv.manager.proto.StandbyRegisteredEvent;
 import io.ringkv.manager.state.RecordedEvent;
-import io.ringkv.manager.state.ReplicasChanged;
-import io.ringkv.manager.state.ReplicationFactorSet;
-import io.ringkv.manager.state.ServerDrainSet;
-import io.ringkv.manager.state.ServerMarked;
-import io.ringkv.manager.state.ServerRegistered;
-import io.ringkv.manager.state.ServerRemoved;
-import io.ringkv.manager.state.ShardRecovered;
-import io.ringkv.manager.state.ShardsPlaced;
-import io.ringkv.manager.state.StandbyForgotten;
-import io.ringkv.manager.state.StandbyRegistered;
-import io.ringkv.rpc.CleaningDoneEvent;
-import io.ringkv.rpc.CleaningOrderedEvent;
-import io.ringkv.rpc.ClusterCreatedEvent;
-import io.ringkv.rpc.LeadersSettledEvent;
-import io.ringkv.rpc.MaintenanceSetEvent;
-import io.ringkv.rpc.ManagerEvent;
-import io.ringkv.rpc.OperationChangedEvent;
-import io.ringkv.rpc.OperationsPausedEvent;
-import io.ringkv.rpc.ReplicasChangedEvent;
-import io.ringkv.rpc.ReplicationFactorSetEvent;
-import io.ringkv.rpc.ServerDrainSetEvent;
-import io.ringkv.rpc.ServerMarkedEvent;
-import io.ringkv.rpc.ServerRegisteredEvent;
-import io.ringkv.rpc.ServerRemovedEvent;
-import io.ringkv.rpc.ShardsPlacedEvent;
-import io.ringkv.rpc.StandbyForgottenEvent;
-import io.ringkv.rpc.StandbyRegisteredEvent;
+import io.ringkv.manager.state.event.ClusterCreated;
+import io.ringkv.manager.state.event.ClusterEvent;
+import io.ringkv.manager.state.event.DeletionDone;
+import io.ringkv.manager.state.event.DeletionOrdered;
+import io.ringkv.manager.state.event.LeadersSettled;
+import io.ringkv.manager.state.event.MaintenanceSet;
+import io.ringkv.manager.state.event.ManagersChanged;
+import io.ringkv.manager.state.event.OperationChanged;
+import io.ringkv.manager.state.event.OperationsPaused;
+import io.ringkv.manager.state.event.ReplicasChanged;
+import io.ringkv.manager.state.event.ReplicationFactorSet;
+import io.ringkv.manager.state.event.ServerDrainSet;
+import io.ringkv.manager.state.event.ServerMarked;
+import io.ringkv.manager.state.event.ServerRegistered;
+import io.ringkv.manager.state.event.ServerRemoved;
+import io.ringkv.manager.state.event.ShardRecovered;
+import io.ringkv.manager.state.event.ShardsPlaced;
+import io.ringkv.manager.state.event.StandbyForgotten;
+import io.ringkv.manager.state.event.StandbyRegistered;
 
 /** Events of the history in messages. */
 final class EventMessages {
@@ -106,10 +106,10 @@ final class EventMessages {
             case OPERATIONS_PAUSED ->
                 new OperationsPaused(message.getOperationsPaused().getPaused());
             case CLEANING_ORDERED ->
-                new CleaningOrdered(OperationMessages.fromMessage(
+                new DeletionOrdered(OperationMessages.fromMessage(
                         message.getCleaningOrdered().getCleaning()));
             case CLEANING_DONE ->
-                new CleaningDone(
+                new DeletionDone(
                         IdMessages.shardId(message.getCleaningDone().getShard()),
                         IdMessages.serverId(message.getCleaningDone().getServerId()));
             case STANDBY_REGISTERED ->
@@ -237,13 +237,13 @@ final class EventMessages {
         }
 
         @Override
-        public ManagerEvent.Builder cleaningOrdered(CleaningOrdered event) {
+        public ManagerEvent.Builder cleaningOrdered(DeletionOrdered event) {
             return message.setCleaningOrdered(
                     CleaningOrderedEvent.newBuilder().setCleaning(OperationMessages.toMessage(event.cleaning())));
         }
 
         @Override
-        public ManagerEvent.Builder cleaningDone(CleaningDone event) {
+        public ManagerEvent.Builder cleaningDone(DeletionDone event) {
             return message.setCleaningDone(CleaningDoneEvent.newBuilder()
                     .setShard(event.shard().value())
                     .setServerId(event.server().value()));

@@ -2,22 +2,22 @@ package io.ringkv.manager.log;
 
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.operation.UndoGoal;
-import io.ringkv.manager.state.AdvanceOperation;
-import io.ringkv.manager.state.CancelOperation;
-import io.ringkv.manager.state.ClusterCommand;
-import io.ringkv.manager.state.ConfirmCleaning;
-import io.ringkv.manager.state.OrderCleaning;
-import io.ringkv.manager.state.PauseOperations;
-import io.ringkv.manager.state.StartOperation;
-import io.ringkv.manager.state.UndoOperation;
-import io.ringkv.rpc.AdvanceOperationCommand;
-import io.ringkv.rpc.CancelOperationCommand;
-import io.ringkv.rpc.ConfirmCleaningCommand;
-import io.ringkv.rpc.ManagerEntry;
-import io.ringkv.rpc.OrderCleaningCommand;
-import io.ringkv.rpc.PauseOperationsCommand;
-import io.ringkv.rpc.StartOperationCommand;
-import io.ringkv.rpc.UndoOperationCommand;
+import io.ringkv.manager.proto.AdvanceOperationCommand;
+import io.ringkv.manager.proto.CancelOperationCommand;
+import io.ringkv.manager.proto.ConfirmCleaningCommand;
+import io.ringkv.manager.proto.ManagerEntry;
+import io.ringkv.manager.proto.OrderCleaningCommand;
+import io.ringkv.manager.proto.PauseOperationsCommand;
+import io.ringkv.manager.proto.StartOperationCommand;
+import io.ringkv.manager.proto.UndoOperationCommand;
+import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ConfirmDeletion;
+import io.ringkv.manager.state.command.OrderDeletion;
+import io.ringkv.manager.state.command.PauseOperations;
+import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.UndoOperation;
 
 /** Commands about operations in messages. */
 final class OperationCommandMessages {
@@ -58,8 +58,8 @@ final class OperationCommandMessages {
                 message.getNumber(), message.getChanges(), goal, message.getCause(), message.getEpochSeen());
     }
 
-    private static OrderCleaning orderCleaning(OrderCleaningCommand message) {
-        return new OrderCleaning(
+    private static OrderDeletion orderCleaning(OrderCleaningCommand message) {
+        return new OrderDeletion(
                 IdMessages.shardId(message.getShard()),
                 IdMessages.serverId(message.getServerId()),
                 OperationMessages.fromMessage(message.getFacts()),
@@ -67,8 +67,8 @@ final class OperationCommandMessages {
                 message.getOfFormer());
     }
 
-    private static ConfirmCleaning confirmCleaning(ConfirmCleaningCommand message) {
-        return new ConfirmCleaning(
+    private static ConfirmDeletion confirmCleaning(ConfirmCleaningCommand message) {
+        return new ConfirmDeletion(
                 IdMessages.shardId(message.getShard()), IdMessages.serverId(message.getServerId()), message.getEpoch());
     }
 
@@ -105,7 +105,7 @@ final class OperationCommandMessages {
         return PauseOperationsCommand.newBuilder().setPaused(command.paused()).build();
     }
 
-    static OrderCleaningCommand toMessage(OrderCleaning command) {
+    static OrderCleaningCommand toMessage(OrderDeletion command) {
         return OrderCleaningCommand.newBuilder()
                 .setShard(command.shard().value())
                 .setServerId(command.server().value())
@@ -115,7 +115,7 @@ final class OperationCommandMessages {
                 .build();
     }
 
-    static ConfirmCleaningCommand toMessage(ConfirmCleaning command) {
+    static ConfirmCleaningCommand toMessage(ConfirmDeletion command) {
         return ConfirmCleaningCommand.newBuilder()
                 .setShard(command.shard().value())
                 .setServerId(command.server().value())

@@ -1,26 +1,26 @@
 package io.ringkv.manager.log;
 
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.manager.operation.Cleaning;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.OperationStatus;
 import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Operations;
+import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.operation.VoterConfiguration;
-import io.ringkv.rpc.StoredCleaning;
-import io.ringkv.rpc.StoredConfiguration;
-import io.ringkv.rpc.StoredOperation;
-import io.ringkv.rpc.StoredOperationKind;
-import io.ringkv.rpc.StoredOperationStatus;
-import io.ringkv.rpc.StoredOperationStep;
-import io.ringkv.rpc.StoredOperations;
-import io.ringkv.rpc.StoredOrder;
-import io.ringkv.rpc.StoredRequester;
-import io.ringkv.rpc.StoredUndoGoal;
+import io.ringkv.manager.proto.StoredCleaning;
+import io.ringkv.manager.proto.StoredConfiguration;
+import io.ringkv.manager.proto.StoredOperation;
+import io.ringkv.manager.proto.StoredOperationKind;
+import io.ringkv.manager.proto.StoredOperationStatus;
+import io.ringkv.manager.proto.StoredOperationStep;
+import io.ringkv.manager.proto.StoredOperations;
+import io.ringkv.manager.proto.StoredOrder;
+import io.ringkv.manager.proto.StoredRequester;
+import io.ringkv.manager.proto.StoredUndoGoal;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -126,7 +126,7 @@ final class OperationMessages {
                 message.getIndex());
     }
 
-    static StoredCleaning toMessage(Cleaning cleaning) {
+    static StoredCleaning toMessage(PendingDeletion cleaning) {
         return StoredCleaning.newBuilder()
                 .setShard(cleaning.shard().value())
                 .setGroupId(IdMessages.toBytes(cleaning.group()))
@@ -136,8 +136,8 @@ final class OperationMessages {
                 .build();
     }
 
-    static Cleaning fromMessage(StoredCleaning message) {
-        return new Cleaning(
+    static PendingDeletion fromMessage(StoredCleaning message) {
+        return new PendingDeletion(
                 IdMessages.shardId(message.getShard()),
                 IdMessages.groupId(message.getGroupId()),
                 IdMessages.serverId(message.getServerId()),

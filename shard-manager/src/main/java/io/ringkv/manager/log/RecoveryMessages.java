@@ -1,10 +1,10 @@
 package io.ringkv.manager.log;
 
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.manager.state.RecoverShard;
-import io.ringkv.manager.state.ShardRecovered;
-import io.ringkv.rpc.RecoverShardCommand;
-import io.ringkv.rpc.ShardRecoveredEvent;
+import io.ringkv.manager.proto.RecoverShardCommand;
+import io.ringkv.manager.proto.ShardRecoveredEvent;
+import io.ringkv.manager.state.command.RecoverShard;
+import io.ringkv.manager.state.event.ShardRecovered;
 
 /** The recovery of shards in messages. */
 final class RecoveryMessages {

@@ -2,26 +2,26 @@ package io.ringkv.manager.log;
 
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.manager.roster.ChangePhase;
-import io.ringkv.manager.roster.ManagerChange;
-import io.ringkv.manager.roster.ManagerRoster;
-import io.ringkv.manager.state.AdvanceManagerChange;
-import io.ringkv.manager.state.ClusterCommand;
-import io.ringkv.manager.state.ForgetStandby;
-import io.ringkv.manager.state.ManagersChanged;
-import io.ringkv.manager.state.RegisterStandby;
+import io.ringkv.manager.membership.roster.ChangePhase;
+import io.ringkv.manager.membership.roster.ManagerChange;
+import io.ringkv.manager.membership.roster.ManagerRoster;
+import io.ringkv.manager.proto.AdvanceManagerChangeCommand;
+import io.ringkv.manager.proto.ForgetStandbyCommand;
+import io.ringkv.manager.proto.ManagerEntry;
+import io.ringkv.manager.proto.ManagersChangedEvent;
+import io.ringkv.manager.proto.RegisterStandbyCommand;
+import io.ringkv.manager.proto.StartManagerChangeCommand;
+import io.ringkv.manager.proto.StoredChangePhase;
+import io.ringkv.manager.proto.StoredManagerChange;
+import io.ringkv.manager.proto.StoredRoster;
 import io.ringkv.manager.state.ServerAddresses;
-import io.ringkv.manager.state.StartManagerChange;
-import io.ringkv.rpc.AdvanceManagerChangeCommand;
-import io.ringkv.rpc.ForgetStandbyCommand;
-import io.ringkv.rpc.ManagerEntry;
+import io.ringkv.manager.state.command.AdvanceManagerChange;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ForgetStandby;
+import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.StartManagerChange;
+import io.ringkv.manager.state.event.ManagersChanged;
 import io.ringkv.rpc.ManagerRecord;
-import io.ringkv.rpc.ManagersChangedEvent;
-import io.ringkv.rpc.RegisterStandbyCommand;
-import io.ringkv.rpc.StartManagerChangeCommand;
-import io.ringkv.rpc.StoredChangePhase;
-import io.ringkv.rpc.StoredManagerChange;
-import io.ringkv.rpc.StoredRoster;
 
 /** What is logged of the managers themselves, in messages. */
 public final class RosterMessages {

@@ -4,14 +4,14 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.operation.Operations;
-import io.ringkv.manager.roster.ManagerRoster;
+import io.ringkv.manager.proto.ManagerSnapshot;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
-import io.ringkv.rpc.ManagerSnapshot;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.SortedMap;
@@ -154,7 +154,7 @@ public final class SnapshotCodec {
                         .map(EventMessages::fromMessage)
                         .toList(),
                 message.hasBase() ? fromMessage(message.getBase()).state() : null);
-        Founding founding = message.hasFounding() ? StateMessages.fromMessage(message.getFounding()) : null;
+        BootstrapRecord founding = message.hasFounding() ? StateMessages.fromMessage(message.getFounding()) : null;
         int founded = founding == null ? 0 : founding.settings().replicationFactor();
         ClusterState state = new ClusterState(
                 message.getLevel(),
@@ -169,7 +169,7 @@ public final class SnapshotCodec {
         return new StateSnapshot(message.getTerm(), message.getIndex(), state);
     }
 
-    private static ManagerRoster roster(ManagerSnapshot message, @Nullable Founding founding) {
+    private static ManagerRoster roster(ManagerSnapshot message, @Nullable BootstrapRecord founding) {
         if (message.hasManagers()) {
             return RosterMessages.fromMessage(message.getManagers());
         }

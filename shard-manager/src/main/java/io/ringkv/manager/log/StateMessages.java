@@ -4,17 +4,17 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.proto.StoredFounding;
+import io.ringkv.manager.proto.StoredMaintenance;
+import io.ringkv.manager.proto.StoredServer;
+import io.ringkv.manager.proto.StoredShard;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.Maintenance;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.RegisterServer;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
-import io.ringkv.rpc.StoredFounding;
-import io.ringkv.rpc.StoredMaintenance;
-import io.ringkv.rpc.StoredServer;
-import io.ringkv.rpc.StoredShard;
+import io.ringkv.manager.state.command.RegisterServer;
 
 /** Parts of the state in messages; commands, events and snapshots share them. */
 public final class StateMessages {
@@ -60,7 +60,7 @@ public final class StateMessages {
     }
 
     /** The message of a founding. */
-    public static StoredFounding toMessage(Founding founding) {
+    public static StoredFounding toMessage(BootstrapRecord founding) {
         StoredFounding.Builder message = StoredFounding.newBuilder()
                 .setClusterId(IdMessages.toBytes(founding.cluster()))
                 .setGroupId(IdMessages.toBytes(founding.managerGroup()))
@@ -75,8 +75,8 @@ public final class StateMessages {
      * @throws IllegalArgumentException if it is not a valid one
      * @throws io.ringkv.common.error.RingKvException {@code MALFORMED_FRAME} if an id or record in it is not valid
      */
-    public static Founding fromMessage(StoredFounding message) {
-        return new Founding(
+    public static BootstrapRecord fromMessage(StoredFounding message) {
+        return new BootstrapRecord(
                 IdMessages.clusterId(message.getClusterId()),
                 IdMessages.groupId(message.getGroupId()),
                 message.getManagersList().stream()

@@ -11,37 +11,37 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.bootstrap.Bootstrap;
+import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
-import io.ringkv.manager.bootstrap.Preparation;
 import io.ringkv.manager.control.ControlSettings;
 import io.ringkv.manager.control.Leadership;
 import io.ringkv.manager.control.ManagerControl;
-import io.ringkv.manager.door.AdminDoor;
-import io.ringkv.manager.door.ClusterDoor;
-import io.ringkv.manager.door.CoordinationDoor;
-import io.ringkv.manager.door.ManagerDoor;
 import io.ringkv.manager.identity.KnownAddresses;
 import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.identity.ManagerIdentityFormat;
 import io.ringkv.manager.identity.Quarantine;
 import io.ringkv.manager.identity.RunMarker;
-import io.ringkv.manager.member.MemberCalls;
-import io.ringkv.manager.member.MemberControl;
+import io.ringkv.manager.membership.MemberCalls;
+import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.manager.raft.ManagerRaft;
+import io.ringkv.manager.service.AdminService;
+import io.ringkv.manager.service.ClusterService;
+import io.ringkv.manager.service.CoordinationService;
+import io.ringkv.manager.service.ManagerService;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.process.Closing;
+import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.RunFile;
 import io.ringkv.process.Threads;
+import io.ringkv.process.rpc.Listener;
+import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
-import io.ringkv.rpc.support.Listener;
-import io.ringkv.rpc.support.ShardMapPublisher;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -71,8 +71,8 @@ public final class ManagerProcess implements AutoCloseable {
     private static final String LOG_DIRECTORY = "raft";
 
     private final ManagerConfig config;
-    private final Introduction introduction;
-    private final Closing closing;
+    private final ManagerSelfDescription introduction;
+    private final CloseStack closing;
     private final ShardMapPublisher maps = new ShardMapPublisher();
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
     private final CompletableFuture<Void> created = new CompletableFuture<>();
@@ -87,7 +87,7 @@ public final class ManagerProcess implements AutoCloseable {
     private volatile boolean stopsInOrder;
     private volatile @Nullable ManagerRecord address;
 
-    private ManagerProcess(ManagerConfig config, NanoClock clock, InstantSource wallClock, Closing closing)
+    private ManagerProcess(ManagerConfig config, NanoClock clock, InstantSource wallClock, CloseStack closing)
             throws IOException {
         this.config = config;
         this.closing = closing;
@@ -97,7 +97,7 @@ public final class ManagerProcess implements AutoCloseable {
                 new ManagerIdentityFormat(),
                 () -> ManagerIdentity.fresh(newManagerId(random))));
         Quarantine.begin(directory, directory.resolve(LOG_DIRECTORY), () -> newManagerId(random));
-        this.introduction = new Introduction(directory, config.label(), this::self, clock);
+        this.introduction = new ManagerSelfDescription(directory, config.label(), this::self, clock);
         ManagerRecord known = directory.identity().record();
         if (directory.identity().founding() != null) {
             directory.checkLabel(known == null ? "" : known.label(), config.label());
@@ -174,7 +174,7 @@ public final class ManagerProcess implements AutoCloseable {
      */
     public static ManagerProcess start(
             ManagerConfig config, NanoClock clock, InstantSource wallClock, MeterRegistry registry) {
-        Closing closing = new Closing();
+        CloseStack closing = new CloseStack();
         try {
             ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);
             ManagerMetrics.bind(registry, process.raft);
@@ -248,20 +248,20 @@ public final class ManagerProcess implements AutoCloseable {
                             ErrorCode.OVERLOADED, ANSWER_QUEUE + " questions wait for an answer, as many as may");
                 });
         closing.add(() -> Threads.interrupt(answers));
-        ClusterDoor cluster =
-                closing.add(new ClusterDoor(control, members, maps, introduction::identity, loops.next(), channels));
+        ClusterService cluster =
+                closing.add(new ClusterService(control, members, maps, introduction::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        peer.serve(new CoordinationDoor(control, members, new Preparation(membership, addresses::write, worker))
+        peer.serve(new CoordinationService(control, members, new JoinPreparation(membership, addresses::write, worker))
                 .bindService());
         client.serve(
                 cluster.bindService(),
-                new ManagerDoor(bootstrap).bindService(),
-                new AdminDoor(control, members, answers, channels).bindService());
+                new ManagerService(bootstrap).bindService(),
+                new AdminService(control, members, answers, channels).bindService());
         attend(membership, addresses, worker, client.port());
     }
 
     private void attend(Membership membership, KnownAddresses addresses, ExecutorService worker, int clientPort) {
-        new Attendance(
+        new ManagerHeartbeatListener(
                         directory,
                         raft,
                         control,

@@ -1,18 +1,18 @@
 package io.ringkv.manager.main;
 
-import io.ringkv.common.config.ByteSize;
-import io.ringkv.common.config.Config;
-import io.ringkv.common.config.Setting;
-import io.ringkv.common.config.SettingTypes;
-import io.ringkv.common.config.Settings;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
+import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.manager.operation.DriverLimits;
 import io.ringkv.manager.placement.OperationLimits;
-import io.ringkv.manager.roster.RosterLimits;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
+import io.ringkv.process.config.ByteSize;
+import io.ringkv.process.config.Config;
+import io.ringkv.process.config.Setting;
+import io.ringkv.process.config.SettingTypes;
+import io.ringkv.process.config.Settings;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Path;

@@ -18,14 +18,18 @@ import org.jspecify.annotations.Nullable;
 public final class OperationDriver {
 
     private final Operation operation;
-    private final ShardBooks books;
+    private final CommittedShardState books;
     private final ShardObservation seen;
     private final long elapsedMillis;
     private final DriverLimits limits;
     private final VoterFitness fitness;
 
     private OperationDriver(
-            Operation operation, ShardBooks books, ShardObservation seen, long elapsedMillis, DriverLimits limits) {
+            Operation operation,
+            CommittedShardState books,
+            ShardObservation seen,
+            long elapsedMillis,
+            DriverLimits limits) {
         this.operation = operation;
         this.books = books;
         this.seen = seen;
@@ -40,21 +44,21 @@ public final class OperationDriver {
      * @param elapsedMillis since the operation came to its present step, as far as this manager has seen
      * @param isPaused operations are to wait before their next change
      */
-    public static DriverAct next(
+    public static OperationAction next(
             Operation operation,
-            ShardBooks books,
+            CommittedShardState books,
             ShardObservation seen,
             long elapsedMillis,
             boolean isPaused,
             DriverLimits limits) {
         if (isPaused && operation.isHeldByPause()) {
-            return new DriverAct.Wait("operations to be resumed");
+            return new OperationAction.Wait("operations to be resumed");
         }
         return new OperationDriver(operation, books, seen, elapsedMillis, limits).next();
     }
 
-    private DriverAct next() {
-        DriverAct act = switch (operation.step()) {
+    private OperationAction next() {
+        OperationAction act = switch (operation.step()) {
             case TRANSFER, TRANSFER_AWAY -> transfer();
             case FENCE_ADD -> fence(fitness::flawOfAddition);
             case FENCE_REMOVE -> fence(this::flawOfRemoval);
@@ -65,7 +69,7 @@ public final class OperationDriver {
             case CLEAN -> clean();
             case UNDO_SETTLE -> settle();
         };
-        boolean isWaiting = act instanceof DriverAct.Wait || act instanceof DriverAct.Instruct;
+        boolean isWaiting = act instanceof OperationAction.Wait || act instanceof OperationAction.Instruct;
         if (isWaiting && operation.isReversing() && elapsedMillis >= limits.stepMillis()) {
             return undo(UndoGoal.FAIL, tooLong(limits.stepMillis(), act));
         }
@@ -77,7 +81,7 @@ public final class OperationDriver {
             return undo(UndoGoal.FAIL, hopeless);
         }
         if (elapsedMillis < backoffMillis()) {
-            return new DriverAct.Wait("the next attempt");
+            return new OperationAction.Wait("the next attempt");
         }
         if (operation.step() == OperationStep.ADD && seen.leader() == null) {
             // How long the copy may take only a leader says; what was copied so far is not thrown away for an election.
@@ -88,12 +92,12 @@ public final class OperationDriver {
     }
 
     private long dataBytes() {
-        LeaderSighting leader = seen.leader();
+        LeaderObservation leader = seen.leader();
         return leader == null ? 0 : leader.dataBytes();
     }
 
-    private String tooLong(long most, DriverAct act) {
-        LeaderSighting leader = seen.leader();
+    private String tooLong(long most, OperationAction act) {
+        LeaderObservation leader = seen.leader();
         String failure = leader == null || leader.failure().isEmpty() ? "" : "; last answer: " + leader.failure();
         return operation.step() + " took more than " + most + " ms waiting for " + act.waitsFor() + failure;
     }
@@ -139,37 +143,37 @@ public final class OperationDriver {
     }
 
     private boolean isStaged(@Nullable ServerId target) {
-        LeaderSighting leader = seen.leader();
+        LeaderObservation leader = seen.leader();
         return leader != null && target != null && target.equals(leader.staged());
     }
 
     private boolean isBack(ServerId source) {
-        ReplicaSighting sighting = seen.replicas().get(source);
+        ReplicaObservation sighting = seen.replicas().get(source);
         // One that only the managers hear is of no use to its shard.
         return sighting != null
                 && fitness.isAnswering(source)
                 && sighting.isHeard()
                 && !sighting.isGone()
-                && sighting.holding() == Holding.MEMBER
+                && sighting.holding() == ReportedLedgerState.MEMBER
                 && sighting.isOpen()
                 && sighting.failure().isEmpty();
     }
 
-    private DriverAct transfer() {
-        LeaderSighting leader = seen.leader();
+    private OperationAction transfer() {
+        LeaderObservation leader = seen.leader();
         if (leader == null) {
             return noLeader();
         }
         boolean isDone = operation.order().kind() == OperationKind.TRANSFER_LEADER
                 ? leader.server().equals(operation.order().target())
                 : !leader.server().equals(operation.leaving());
-        return isDone ? new DriverAct.Advance(null) : handOver(leader);
+        return isDone ? new OperationAction.Advance(null) : handOver(leader);
     }
 
     /** Another voter that stays is asked every now and then, as the first one may be unable to win. */
-    private DriverAct handOver(LeaderSighting leader) {
+    private OperationAction handOver(LeaderObservation leader) {
         if (!leader.isSettled() || leader.staged() != null) {
-            return new DriverAct.Wait("the change of voters in progress");
+            return new OperationAction.Wait("the change of voters in progress");
         }
         // Under lasting overload no follower is ever quite there, and a server must still be emptied.
         boolean mustGo = operation.order().kind().changesVoters() && elapsedMillis >= limits.stepMillis() / 2;
@@ -186,11 +190,11 @@ public final class OperationDriver {
             }
         }
         if (candidates.isEmpty()) {
-            return new DriverAct.Wait("a voter that could lead instead of " + seen.name(leader.server()));
+            return new OperationAction.Wait("a voter that could lead instead of " + seen.name(leader.server()));
         }
         int turn = (int) (elapsedMillis / limits.transferMillis() % candidates.size());
         ServerId candidate = candidates.get(turn);
-        return new DriverAct.Instruct(
+        return new OperationAction.Instruct(
                 leader.server(),
                 books.reservedEpoch(),
                 new ReplicaInstruction.TransferLeader(candidate),
@@ -200,52 +204,55 @@ public final class OperationDriver {
     /** What a shard lacks to be fit for a change, for people; null if nothing. */
     private interface Fitness {
         @Nullable
-        String flaw(LeaderSighting leader);
+        String flaw(LeaderObservation leader);
     }
 
-    private DriverAct fence(Fitness forWhat) {
-        LeaderSighting leader = seen.leader();
+    private OperationAction fence(Fitness forWhat) {
+        LeaderObservation leader = seen.leader();
         if (leader == null) {
             return noLeader();
         }
         if (leader.isFencedFor(operation)) {
-            return new DriverAct.Advance(null);
+            return new OperationAction.Advance(null);
         }
         if (leader.isFencedPast(operation)) {
             return overtaken(leader.fenceEpoch());
         }
         String unfit = forWhat.flaw(leader);
         return unfit != null
-                ? new DriverAct.Wait(unfit)
-                : new DriverAct.Instruct(
+                ? new OperationAction.Wait(unfit)
+                : new OperationAction.Instruct(
                         leader.server(),
                         operation.epoch(),
                         new ReplicaInstruction.Fence(),
                         "the fence of replica epoch " + operation.epoch());
     }
 
-    private DriverAct prepare() {
+    private OperationAction prepare() {
         ServerId target = operation.order().requireTarget();
-        ReplicaSighting sighting = seen.replicas().get(target);
-        if (sighting != null && sighting.isHeard() && sighting.isOpen() && sighting.holding() == Holding.PREPARED) {
-            return new DriverAct.Advance(null);
+        ReplicaObservation sighting = seen.replicas().get(target);
+        if (sighting != null
+                && sighting.isHeard()
+                && sighting.isOpen()
+                && sighting.holding() == ReportedLedgerState.PREPARED) {
+            return new OperationAction.Advance(null);
         }
         if (sighting == null || !sighting.isHeard()) {
-            return new DriverAct.Wait("server " + seen.name(target) + " to be heard");
+            return new OperationAction.Wait("server " + seen.name(target) + " to be heard");
         }
         if (sighting.ledgerEpoch() > operation.epoch()) {
             return overtaken(sighting.ledgerEpoch());
         }
-        LeaderSighting leader = seen.leader();
+        LeaderObservation leader = seen.leader();
         if (leader == null) {
             return noLeader();
         }
         // The floor must lie above every term in which a leader counted a former replica of the target as a voter:
         // only a leader that does not count it knows such a term.
         if (!leader.isSettled() || !fitness.isAsPublished(leader)) {
-            return new DriverAct.Wait("the voters to be as published");
+            return new OperationAction.Wait("the voters to be as published");
         }
-        return new DriverAct.Instruct(
+        return new OperationAction.Instruct(
                 target,
                 operation.epoch(),
                 new ReplicaInstruction.Prepare(
@@ -253,48 +260,48 @@ public final class OperationDriver {
                 "an empty replica at " + seen.name(target));
     }
 
-    private DriverAct add() {
+    private OperationAction add() {
         ServerId target = operation.order().requireTarget();
-        LeaderSighting leader = seen.leader();
+        LeaderObservation leader = seen.leader();
         if (leader == null) {
             return noLeader();
         }
         if (leader.isSettled() && isShown(leader)) {
-            return new DriverAct.Advance(leader.configuration());
+            return new OperationAction.Advance(leader.configuration());
         }
         if (leader.isFencedPast(operation)) {
             return overtaken(leader.fenceEpoch());
         }
-        ReplicaSighting sighting = seen.replicas().get(target);
+        ReplicaObservation sighting = seen.replicas().get(target);
         if (sighting != null && sighting.hasNoneAnyMore()) {
             // The copy can never end, and for a large one the patience is hours.
             return undo(UndoGoal.RETRY, "The replica at " + seen.name(target) + " was lost before it was a voter.");
         }
         if (target.equals(leader.staged())) {
-            return new DriverAct.Wait(seen.name(target) + " to catch up");
+            return new OperationAction.Wait(seen.name(target) + " to catch up");
         }
         String unfit = fitness.flawOfAddition(leader);
         if (unfit != null) {
-            return new DriverAct.Wait(unfit);
+            return new OperationAction.Wait(unfit);
         }
         if (sighting == null || !sighting.canBeAdded()) {
-            return new DriverAct.Wait("the replica at " + seen.name(target) + " to be open");
+            return new OperationAction.Wait("the replica at " + seen.name(target) + " to be open");
         }
-        return new DriverAct.Instruct(
+        return new OperationAction.Instruct(
                 leader.server(),
                 operation.epoch(),
                 new ReplicaInstruction.AddVoter(target, books.voters()),
                 seen.name(target) + " to become a voter");
     }
 
-    private DriverAct remove() {
+    private OperationAction remove() {
         ServerId leaving = operation.leaving();
-        LeaderSighting leader = seen.leader();
+        LeaderObservation leader = seen.leader();
         if (leader == null || leaving == null) {
             return noLeader();
         }
         if (leader.isSettled() && isShown(leader)) {
-            return new DriverAct.Advance(leader.configuration());
+            return new OperationAction.Advance(leader.configuration());
         }
         if (leader.isFencedPast(operation)) {
             return overtaken(leader.fenceEpoch());
@@ -304,15 +311,15 @@ public final class OperationDriver {
         }
         String unfit = flawOfRemoval(leader);
         return unfit != null
-                ? new DriverAct.Wait(unfit)
-                : new DriverAct.Instruct(
+                ? new OperationAction.Wait(unfit)
+                : new OperationAction.Instruct(
                         leader.server(),
                         operation.epoch(),
                         new ReplicaInstruction.RemoveVoter(leaving, books.voters()),
                         seen.name(leaving) + " to be a voter no more");
     }
 
-    private @Nullable String flawOfRemoval(LeaderSighting leader) {
+    private @Nullable String flawOfRemoval(LeaderObservation leader) {
         if (seen.isContested()) {
             return "the replicas to agree";
         }
@@ -322,16 +329,16 @@ public final class OperationDriver {
                 leader, operation.leaving(), order.kind() == OperationKind.MOVE_REPLICA ? staying : null);
     }
 
-    private DriverAct clean() {
+    private OperationAction clean() {
         ServerId leaving = operation.leaving();
         boolean isOver = leaving == null || !books.cleaning().contains(leaving);
         return isOver || seen.isGone(leaving) || elapsedMillis >= limits.cleanMillis()
-                ? new DriverAct.Advance(null)
-                : new DriverAct.Wait("server " + seen.name(leaving) + " to delete its replica");
+                ? new OperationAction.Advance(null)
+                : new OperationAction.Wait("server " + seen.name(leaving) + " to delete its replica");
     }
 
-    private DriverAct settle() {
-        LeaderSighting leader = seen.leader();
+    private OperationAction settle() {
+        LeaderObservation leader = seen.leader();
         if (leader == null) {
             return noLeader();
         }
@@ -339,49 +346,50 @@ public final class OperationDriver {
             return overtaken(leader.fenceEpoch());
         }
         if (!leader.isFencedFor(operation)) {
-            return new DriverAct.Wait("a leader that has applied the fence");
+            return new OperationAction.Wait("a leader that has applied the fence");
         }
         if (leader.isStagedSilent(limits) && elapsedMillis < limits.stepMillis()) {
             // To end the staging costs the shard its leader; of one that does not answer Raft ends it by itself.
-            return new DriverAct.Wait("Raft to give up " + seen.name(leader.staged()) + ", which does not answer");
+            return new OperationAction.Wait(
+                    "Raft to give up " + seen.name(leader.staged()) + ", which does not answer");
         }
         if (leader.staged() != null) {
-            return new DriverAct.Instruct(
+            return new OperationAction.Instruct(
                     leader.server(),
                     operation.epoch(),
                     new ReplicaInstruction.EndStaging(),
                     "the staged change to end");
         }
         if (!leader.isSettled() || !leader.knowsItsFollowers()) {
-            return new DriverAct.Wait("the configuration to be committed");
+            return new OperationAction.Wait("the configuration to be committed");
         }
         return isShown(leader)
-                ? new DriverAct.Advance(leader.configuration())
-                : new DriverAct.Wait("voters that this operation could have led to, not "
+                ? new OperationAction.Advance(leader.configuration())
+                : new OperationAction.Wait("voters that this operation could have led to, not "
                         + leader.configuration().voters());
     }
 
     /** Whether the leader's configuration is one by which the present step is over. */
-    private boolean isShown(LeaderSighting leader) {
-        return OperationCourse.advance(operation, books, leader.configuration()) != null;
+    private boolean isShown(LeaderObservation leader) {
+        return StepTransitions.advance(operation, books, leader.configuration()) != null;
     }
 
-    private static DriverAct noLeader() {
-        return new DriverAct.Wait("a leader of the shard");
+    private static OperationAction noLeader() {
+        return new OperationAction.Wait("a leader of the shard");
     }
 
-    private DriverAct overtaken(long epochSeen) {
+    private OperationAction overtaken(long epochSeen) {
         UndoGoal present = operation.undoGoal();
         UndoGoal goal = present == null ? UndoGoal.RETRY : present;
-        return new DriverAct.Undo(
+        return new OperationAction.Undo(
                 goal,
                 "Replica epoch " + epochSeen + " is known already; the operation had been given " + operation.epoch()
                         + ".",
                 epochSeen);
     }
 
-    private DriverAct undo(UndoGoal goal, String cause) {
-        LeaderSighting leader = seen.leader();
-        return new DriverAct.Undo(goal, cause, leader == null ? 0 : leader.fenceEpoch());
+    private OperationAction undo(UndoGoal goal, String cause) {
+        LeaderObservation leader = seen.leader();
+        return new OperationAction.Undo(goal, cause, leader == null ? 0 : leader.fenceEpoch());
     }
 }

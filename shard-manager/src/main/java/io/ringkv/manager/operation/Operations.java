@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * @param paused whether running ones wait before their next change, and the manager's rules start none
  * @param running those that are not over, by number; at most one per shard
  * @param finished the youngest of those that are over, in the order in which they ended
- * @param cleanings replicas to be deleted, sorted by {@link Cleaning#ORDER}
+ * @param cleanings replicas to be deleted, sorted by {@link PendingDeletion#ORDER}
  */
 public record Operations(
         long started,
         boolean paused,
         SortedMap<Long, Operation> running,
         List<Operation> finished,
-        List<Cleaning> cleanings) {
+        List<PendingDeletion> cleanings) {
 
     /** How many of those that are over are kept. Part of the replicated state: a change needs a new level. */
     public static final int FINISHED_KEPT = 100;
@@ -38,7 +38,7 @@ public record Operations(
     public Operations {
         running = Collections.unmodifiableSortedMap(new TreeMap<>(running));
         finished = List.copyOf(finished);
-        cleanings = cleanings.stream().sorted(Cleaning.ORDER).toList();
+        cleanings = cleanings.stream().sorted(PendingDeletion.ORDER).toList();
         if (running.values().stream().anyMatch(operation -> operation.status().isOver())
                 || finished.stream().anyMatch(operation -> !operation.status().isOver())) {
             throw new IllegalArgumentException("an operation that is over among the running, or a running one not");
@@ -76,8 +76,8 @@ public record Operations(
     }
 
     /** What is to be deleted at this server of this shard; null if nothing is. */
-    public @Nullable Cleaning cleaning(ShardId shard, ServerId server) {
-        for (Cleaning cleaning : cleanings) {
+    public @Nullable PendingDeletion cleaning(ShardId shard, ServerId server) {
+        for (PendingDeletion cleaning : cleanings) {
             if (cleaning.isAt(shard, server)) {
                 return cleaning;
             }
@@ -101,15 +101,15 @@ public record Operations(
     }
 
     /** The same with one more replica to be deleted; an older wish for the same one is replaced. */
-    public Operations with(Cleaning cleaning) {
-        List<Cleaning> all = new ArrayList<>(without(cleaning.shard(), cleaning.server()).cleanings);
+    public Operations with(PendingDeletion cleaning) {
+        List<PendingDeletion> all = new ArrayList<>(without(cleaning.shard(), cleaning.server()).cleanings);
         all.add(cleaning);
         return new Operations(started, paused, running, finished, all);
     }
 
     /** The same without anything to be deleted of this shard at this server. */
     public Operations without(ShardId shard, ServerId server) {
-        List<Cleaning> others = cleanings.stream()
+        List<PendingDeletion> others = cleanings.stream()
                 .filter(cleaning -> !cleaning.isAt(shard, server))
                 .toList();
         return new Operations(started, paused, running, finished, others);
@@ -117,7 +117,7 @@ public record Operations(
 
     /** The same without anything to be deleted at this server. */
     public Operations without(ServerId server) {
-        List<Cleaning> others = cleanings.stream()
+        List<PendingDeletion> others = cleanings.stream()
                 .filter(cleaning -> !cleaning.server().equals(server))
                 .toList();
         return new Operations(started, paused, running, finished, others);

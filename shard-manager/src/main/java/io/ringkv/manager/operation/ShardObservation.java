@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param isContested replicas differ, and the shard must not be copied before it is known which are right
  */
 public record ShardObservation(
-        @Nullable LeaderSighting leader, SortedMap<ServerId, ReplicaSighting> replicas, boolean isContested) {
+        @Nullable LeaderObservation leader, SortedMap<ServerId, ReplicaObservation> replicas, boolean isContested) {
 
     /** Keeps a copy. */
     public ShardObservation {
@@ -23,18 +23,18 @@ public record ShardObservation(
 
     /** The server's label, or its id if nothing is known of it. */
     String name(@Nullable ServerId server) {
-        ReplicaSighting seen = server == null ? null : replicas.get(server);
+        ReplicaObservation seen = server == null ? null : replicas.get(server);
         return seen == null ? String.valueOf(server) : seen.label();
     }
 
     /** A new leader serves only when it has applied its whole log: to have the entries is not enough. */
     boolean isFitToLead(ServerId server) {
-        ReplicaSighting seen = replicas.get(server);
+        ReplicaObservation seen = replicas.get(server);
         return seen != null && seen.isFitToLead();
     }
 
     boolean isGone(@Nullable ServerId server) {
-        ReplicaSighting seen = server == null ? null : replicas.get(server);
+        ReplicaObservation seen = server == null ? null : replicas.get(server);
         return seen != null && seen.isGone();
     }
 }

@@ -40,24 +40,24 @@ final class VoterFitness {
 
     private static final long LONG_SILENT_MILLIS = 600_000;
 
-    private final ShardBooks books;
+    private final CommittedShardState books;
     private final ShardObservation seen;
     private final DriverLimits limits;
 
-    VoterFitness(ShardBooks books, ShardObservation seen, DriverLimits limits) {
+    VoterFitness(CommittedShardState books, ShardObservation seen, DriverLimits limits) {
         this.books = books;
         this.seen = seen;
         this.limits = limits;
     }
 
     /** Whether the leader's newest voters are the published ones. */
-    boolean isAsPublished(LeaderSighting leader) {
+    boolean isAsPublished(LeaderObservation leader) {
         return Set.copyOf(leader.configuration().voters()).equals(Set.copyOf(books.voters()));
     }
 
     /** What an addition waits for, for people; null if it may begin. */
     @Nullable
-    String flawOfAddition(LeaderSighting leader) {
+    String flawOfAddition(LeaderObservation leader) {
         return flaw(leader, books.voters(), books.voters().size() + 1);
     }
 
@@ -67,7 +67,7 @@ final class VoterFitness {
      * @param successor the voter that came for it: not even if the others are enough may it go before that one serves
      */
     @Nullable
-    String flawOfRemoval(LeaderSighting leader, @Nullable ServerId leaving, @Nullable ServerId successor) {
+    String flawOfRemoval(LeaderObservation leader, @Nullable ServerId leaving, @Nullable ServerId successor) {
         String flaw = successor == null ? null : flawOf(leader, successor);
         if (flaw != null) {
             return flaw;
@@ -77,7 +77,7 @@ final class VoterFitness {
         return flaw(leader, remaining, remaining.size());
     }
 
-    private @Nullable String flaw(LeaderSighting leader, List<ServerId> remaining, int votersAfter) {
+    private @Nullable String flaw(LeaderObservation leader, List<ServerId> remaining, int votersAfter) {
         if (!leader.isSettled()) {
             return "the configuration to be committed";
         }
@@ -125,45 +125,45 @@ final class VoterFitness {
     }
 
     /** Whether the leader has not heard it for so long that it is replaced, though its server lives. */
-    private static boolean isLongSilent(LeaderSighting leader, ServerId voter) {
-        FollowerSighting follower = leader.followers().get(voter);
+    private static boolean isLongSilent(LeaderObservation leader, ServerId voter) {
+        FollowerObservation follower = leader.followers().get(voter);
         return follower != null && follower.silentMillis() >= LONG_SILENT_MILLIS;
     }
 
     private boolean isDead(ServerId voter) {
-        ReplicaSighting sighting = seen.replicas().get(voter);
-        return sighting != null && (sighting.isGone() || sighting.holding() == Holding.LOST);
+        ReplicaObservation sighting = seen.replicas().get(voter);
+        return sighting != null && (sighting.isGone() || sighting.holding() == ReportedLedgerState.LOST);
     }
 
     /** Whether the voter's leader hears it, if there is a leader. */
     boolean isAnswering(ServerId voter) {
-        LeaderSighting leader = seen.leader();
+        LeaderObservation leader = seen.leader();
         return leader == null
                 || leader.server().equals(voter)
                 || isAnswering(leader.followers().get(voter));
     }
 
-    private boolean isAnswering(@Nullable FollowerSighting follower) {
+    private boolean isAnswering(@Nullable FollowerObservation follower) {
         return follower != null && follower.silentMillis() < limits.voterSilentMillis();
     }
 
     /** Whether the server lives and says that its replica does not: nobody knows for how long, so it is not waited for either. */
     private boolean hasFailed(ServerId voter) {
-        ReplicaSighting sighting = seen.replicas().get(voter);
+        ReplicaObservation sighting = seen.replicas().get(voter);
         return sighting != null && sighting.isHeard() && !sighting.failure().isEmpty();
     }
 
     /** What keeps this voter from counting, for people; null if nothing does. */
     @Nullable
-    String flawOf(LeaderSighting leader, ServerId voter) {
-        ReplicaSighting sighting = seen.replicas().get(voter);
+    String flawOf(LeaderObservation leader, ServerId voter) {
+        ReplicaObservation sighting = seen.replicas().get(voter);
         if (sighting != null && hasFailed(voter)) {
             return "the replica at " + seen.name(voter) + " to serve (" + sighting.failure() + ")";
         }
         if (voter.equals(leader.server())) {
             return null;
         }
-        FollowerSighting follower = leader.followers().get(voter);
+        FollowerObservation follower = leader.followers().get(voter);
         if (follower == null || !isAnswering(follower)) {
             return "the replica at " + seen.name(voter) + " to answer its leader";
         }

@@ -28,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Used by one thread.
  */
-final class ChainSearch {
+public final class ChainSearch {
 
     /** What is passed on. */
-    interface Passing {
+    public interface Passing {
         /** How many a server has. */
         int count(int server);
 
@@ -49,7 +49,7 @@ final class ChainSearch {
      * @param target server that has one more
      * @param origin server at the head of the chain, for whose sake it is; the source itself if there is no chain
      */
-    record Hop(int source, int target, int origin) {}
+    public record Hop(int source, int target, int origin) {}
 
     private final Passing passing;
     private final int servers;
@@ -60,14 +60,13 @@ final class ChainSearch {
     private final BitSet gained = new BitSet();
     private final BitSet lost = new BitSet();
 
-    ChainSearch(Passing passing, int servers) {
+    public ChainSearch(Passing passing, int servers) {
         this.passing = passing;
         this.servers = servers;
     }
 
     /** The next hop, which must be carried out before the next call; null if nothing more is found. */
-    @Nullable
-    Hop next() {
+    public @Nullable Hop next() {
         BitSet unseen = new BitSet();
         unseen.set(0, servers);
         unseen.andNot(closed);

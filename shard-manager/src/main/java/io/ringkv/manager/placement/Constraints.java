@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Reads a layout while it changes. Used by one thread.
  */
-final class Constraints {
+public final class Constraints {
 
     private static final int PERCENT = 100;
 
@@ -25,7 +25,7 @@ final class Constraints {
     private final boolean heedsZones;
     private final boolean heedsFailures;
 
-    Constraints(Layout layout) {
+    public Constraints(Layout layout) {
         this(layout, true, true);
     }
 
@@ -36,12 +36,12 @@ final class Constraints {
     }
 
     /** The same for a replica that is missing, where no zone that lacks one can take it: two in a zone are better than none. */
-    Constraints withoutZones() {
+    public Constraints withoutZones() {
         return new Constraints(layout, false, heedsFailures);
     }
 
     /** The same for a replica that is missing, where only servers are left to which copies have failed. */
-    Constraints withAvoided() {
+    public Constraints withAvoided() {
         return new Constraints(layout, heedsZones, false);
     }
 
@@ -50,8 +50,7 @@ final class Constraints {
      *
      * @param source server whose replica it would take the place of, or {@link Layout#NONE}
      */
-    @Nullable
-    Obstacle obstacle(int shard, int source, int target) {
+    public @Nullable Obstacle obstacle(int shard, int source, int target) {
         Obstacle ofServer = obstacleOfServer(target);
         if (ofServer != null) {
             return ofServer;
@@ -87,12 +86,12 @@ final class Constraints {
     }
 
     /** Whether one more replica of the shard may stand in the zone, its source being gone. */
-    boolean hasRoomInZone(int shard, int source, int zone) {
+    public boolean hasRoomInZone(int shard, int source, int zone) {
         return !heedsZones || layout.stayingInZone(shard, zone, source) < layout.zoneLimit(zone);
     }
 
     /** Whether the shard's data fits on the server's disk, beside all that is on its way and what has to stay free. */
-    boolean hasFreeDisk(int shard, int target) {
+    public boolean hasFreeDisk(int shard, int target) {
         ServerView server = layout.server(target);
         if (server.diskTotalBytes() == 0) {
             return true;
@@ -102,7 +101,7 @@ final class Constraints {
     }
 
     /** How much of a server's disk is to stay free. */
-    long reserveBytes(ServerView server) {
+    public long reserveBytes(ServerView server) {
         return server.diskTotalBytes() / PERCENT * layout.view().tolerances().diskReservePercent();
     }
 
@@ -110,7 +109,7 @@ final class Constraints {
      * Why no server can be given a replica of the shard: how many servers have which obstacle. Servers that are gone are
      * not spoken of.
      */
-    String whyNoTarget(int shard, int source) {
+    public String whyNoTarget(int shard, int source) {
         Map<Obstacle, Integer> counts = new EnumMap<>(Obstacle.class);
         for (int server = 0; server < layout.servers(); server++) {
             Obstacle obstacle = obstacle(shard, source, server);

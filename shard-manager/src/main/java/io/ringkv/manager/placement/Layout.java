@@ -20,14 +20,14 @@ import java.util.stream.IntStream;
  *
  * <p>Used by one thread.
  */
-final class Layout {
+public final class Layout {
 
     /** Stands for no server. */
-    static final int NONE = -1;
+    public static final int NONE = -1;
 
     private final PlacementView view;
     private final Map<ServerId, Integer> numbers = new HashMap<>();
-    private final ServerStanding[] standings;
+    private final ServerEligibility[] standings;
     private final int[] zoneOf;
     private final int[] zoneLimits;
     private final int[][] voters;
@@ -46,18 +46,18 @@ final class Layout {
 
     private final ServersByCount serving = new ServersByCount();
     private final List<ServersByCount> servingInZone = new ArrayList<>();
-    private final Companions companions;
+    private final SharedShardCounts companions;
 
-    Layout(PlacementView view) {
+    public Layout(PlacementView view) {
         this.view = view;
         int servers = view.servers().size();
         int shards = view.shards().size();
-        this.standings = new ServerStanding[servers];
+        this.standings = new ServerEligibility[servers];
         List<Candidate> all = new ArrayList<>(servers);
         for (int server = 0; server < servers; server++) {
             ServerView seen = view.servers().get(server);
             numbers.put(seen.server(), server);
-            standings[server] = ServerStanding.of(seen);
+            standings[server] = ServerEligibility.of(seen);
             all.add(new Candidate(seen.server(), seen.zone()));
             shardsOn.add(new TreeSet<>());
         }
@@ -78,7 +78,7 @@ final class Layout {
             place(shard, view.shards().get(shard));
         }
         sortServing(zones.zones());
-        this.companions = new Companions(this);
+        this.companions = new SharedShardCounts(this);
     }
 
     /** How many replicas of a shard each zone may hold, reckoned from the servers that are to stay. */
@@ -136,30 +136,30 @@ final class Layout {
             servingInZone.add(new ServersByCount());
         }
         for (int server = 0; server < standings.length; server++) {
-            if (standings[server] == ServerStanding.SERVING) {
+            if (standings[server] == ServerEligibility.SERVING) {
                 serving.add(server, replicas(server));
                 servingInZone.get(zoneOf[server]).add(server, replicas(server));
             }
         }
     }
 
-    PlacementView view() {
+    public PlacementView view() {
         return view;
     }
 
-    int servers() {
+    public int servers() {
         return standings.length;
     }
 
-    int shards() {
+    public int shards() {
         return voters.length;
     }
 
-    int zones() {
+    public int zones() {
         return zoneLimits.length;
     }
 
-    int number(ServerId server) {
+    public int number(ServerId server) {
         Integer number = numbers.get(server);
         if (number == null) {
             throw new IllegalArgumentException("server " + server + " is not in the view");
@@ -168,7 +168,7 @@ final class Layout {
     }
 
     /** The number of each shard. */
-    Map<ShardId, Integer> numbersOfShards() {
+    public Map<ShardId, Integer> numbersOfShards() {
         Map<ShardId, Integer> numbersOfShards = new HashMap<>();
         for (int shard = 0; shard < shards(); shard++) {
             numbersOfShards.put(shard(shard).shard(), shard);
@@ -176,67 +176,67 @@ final class Layout {
         return numbersOfShards;
     }
 
-    ServerView server(int server) {
+    public ServerView server(int server) {
         return view.servers().get(server);
     }
 
-    ShardView shard(int shard) {
+    public ShardView shard(int shard) {
         return view.shards().get(shard);
     }
 
     /** Name of the server for people. */
-    String label(int server) {
+    public String label(int server) {
         return server(server).label();
     }
 
-    ServerStanding standing(int server) {
+    public ServerEligibility standing(int server) {
         return standings[server];
     }
 
     /** Whether the server counts when it is reckoned how many servers and zones there are. */
-    boolean isPlace(int server) {
+    public boolean isPlace(int server) {
         return standings[server].isStaying() && server(server).state() != ServerState.JOINING;
     }
 
     /** Whether the replica of this server takes part in majorities now. */
-    boolean isAlive(int shard, int server) {
-        return server(server).isHeard() && standings[server] != ServerStanding.DEAD && !hasFailed(shard, server);
+    public boolean isAlive(int shard, int server) {
+        return server(server).isHeard() && standings[server] != ServerEligibility.DEAD && !hasFailed(shard, server);
     }
 
     /** Whether the replica has failed for long, whatever its server does. */
-    boolean hasFailed(int shard, int server) {
+    public boolean hasFailed(int shard, int server) {
         return shard(shard).faults().failed().contains(server(server).server());
     }
 
-    int zoneOf(int server) {
+    public int zoneOf(int server) {
         return zoneOf[server];
     }
 
-    int zoneLimit(int zone) {
+    public int zoneLimit(int zone) {
         return zoneLimits[zone];
     }
 
     /** Servers of the shard, ascending. Not to be changed. */
-    int[] voters(int shard) {
+    public int[] voters(int shard) {
         return voters[shard];
     }
 
-    boolean holds(int server, int shard) {
+    public boolean holds(int server, int shard) {
         return Arrays.binarySearch(voters[shard], server) >= 0;
     }
 
     /** The server that leads, or {@link #NONE}. */
-    int leader(int shard) {
+    public int leader(int shard) {
         return leaders[shard];
     }
 
     /** Whether nothing more may be proposed for the shard: something is, was just now, or is not to be. */
-    boolean isBusy(int shard) {
+    public boolean isBusy(int shard) {
         return isBusy[shard] || shard(shard).isOnHold();
     }
 
     /** Whether a replica may be moved for good order only: every voter answers, and none of them is lost. */
-    boolean isMovable(int shard) {
+    public boolean isMovable(int shard) {
         if (isBusy(shard)) {
             return false;
         }
@@ -249,7 +249,7 @@ final class Layout {
     }
 
     /** Replicas that are to stay in the zone, this server's not counted. */
-    int stayingInZone(int shard, int zone, int except) {
+    public int stayingInZone(int shard, int zone, int except) {
         int count = 0;
         for (int voter : voters[shard]) {
             if (voter != except && zoneOf[voter] == zone && standings[voter].isStaying()) {
@@ -259,16 +259,16 @@ final class Layout {
         return count;
     }
 
-    int replicas(int server) {
+    public int replicas(int server) {
         return shardsOn.get(server).size();
     }
 
-    int led(int server) {
+    public int led(int server) {
         return led[server];
     }
 
     /** Data of all replicas of the server. */
-    long loadBytes(int server) {
+    public long loadBytes(int server) {
         return loadBytes[server];
     }
 
@@ -278,22 +278,22 @@ final class Layout {
     }
 
     /** Shards with a replica on the server, ascending. Changes with the layout. */
-    SortedSet<Integer> shardsOn(int server) {
+    public SortedSet<Integer> shardsOn(int server) {
         return Collections.unmodifiableSortedSet(shardsOn.get(server));
     }
 
     /** Servers that may gain and lose replicas, by how many they have. */
-    ServersByCount serving() {
+    public ServersByCount serving() {
         return serving;
     }
 
     /** The same within one zone. */
-    ServersByCount servingInZone(int zone) {
+    public ServersByCount servingInZone(int zone) {
         return servingInZone.get(zone);
     }
 
     /** Which servers share how many shards. */
-    Companions companions() {
+    public SharedShardCounts companions() {
         return companions;
     }
 
@@ -303,7 +303,7 @@ final class Layout {
      * @param source server that loses its replica, or {@link #NONE}
      * @param target server that gains one, or {@link #NONE}
      */
-    void change(int shard, int source, int target) {
+    public void change(int shard, int source, int target) {
         isBusy[shard] = true;
         companions.forget(shard);
         if (source != NONE) {
@@ -316,7 +316,7 @@ final class Layout {
     }
 
     /** Changes the leader of a shard, which counts as busy from then on. */
-    void transfer(int shard, int target) {
+    public void transfer(int shard, int target) {
         isBusy[shard] = true;
         leave(shard);
         leaders[shard] = target;
@@ -327,7 +327,7 @@ final class Layout {
      * The view with everything done that is shown here: nothing is under way any more, and data lies on the disks of the
      * servers that hold it.
      */
-    PlacementView asView() {
+    public PlacementView asView() {
         List<ServerView> servers =
                 IntStream.range(0, standings.length).mapToObj(this::withDisk).toList();
         List<ShardView> shards = new ArrayList<>(voters.length);
@@ -392,7 +392,7 @@ final class Layout {
     }
 
     private void recount(int server, int before) {
-        if (standings[server] == ServerStanding.SERVING) {
+        if (standings[server] == ServerEligibility.SERVING) {
             serving.change(server, before, replicas(server));
             servingInZone.get(zoneOf[server]).change(server, before, replicas(server));
         }

@@ -5,7 +5,7 @@ import io.ringkv.manager.operation.OperationKind;
 import org.jspecify.annotations.Nullable;
 
 /** Plays changes of shards on a layout. */
-final class Moves {
+public final class Moves {
 
     private Moves() {}
 
@@ -13,7 +13,7 @@ final class Moves {
      * Shows the operation as if it had succeeded. A leader that loses its replica is followed by the voter that leads the
      * fewest shards.
      */
-    static void play(Layout layout, int shard, ShardOperation operation) {
+    public static void play(Layout layout, int shard, ShardOperation operation) {
         int source = number(layout, operation.source());
         int target = number(layout, operation.target());
         if (operation.kind() == OperationKind.TRANSFER_LEADER) {

@@ -1,7 +1,7 @@
 package io.ringkv.manager.placement;
 
 /** Why a server cannot be given a replica of a shard. In the order in which they are looked for. */
-enum Obstacle {
+public enum Obstacle {
     GONE("gone"),
     LEAVING("being emptied"),
     NOT_TAKEN_IN("not yet taken in"),

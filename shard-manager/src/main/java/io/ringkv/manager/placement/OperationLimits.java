@@ -57,18 +57,18 @@ public record OperationLimits(
     }
 
     /** Operations that may change voters at once, altogether. */
-    int changesAtOnce(PlacementView view) {
+    public int changesAtOnce(PlacementView view) {
         return Math.max(changesPerCluster, livingServers(view) / serversPerChange);
     }
 
     /** Transfers of leadership that may be under way at once, altogether. */
-    int transfersAtOnce(PlacementView view) {
+    public int transfersAtOnce(PlacementView view) {
         return Math.max(transfersPerCluster, livingServers(view) / serversPerChange);
     }
 
     private static int livingServers(PlacementView view) {
         return (int) view.servers().stream()
-                .filter(server -> server.isHeard() && ServerStanding.of(server) != ServerStanding.DEAD)
+                .filter(server -> server.isHeard() && ServerEligibility.of(server) != ServerEligibility.DEAD)
                 .count();
     }
 
@@ -78,7 +78,7 @@ public record OperationLimits(
      *
      * @param view the view they were made from, with what is under way already
      */
-    public List<Proposal> admit(List<Proposal> proposals, PlacementView view) {
+    public List<ShardChange> admit(List<ShardChange> proposals, PlacementView view) {
         InFlight inFlight = new InFlight(changesAtOnce(view), transfersAtOnce(view));
         for (ShardView shard : view.shards()) {
             ShardOperation operation = shard.operation();
@@ -86,8 +86,8 @@ public record OperationLimits(
                 inFlight.start(shard.shard(), operation);
             }
         }
-        List<Proposal> admitted = new ArrayList<>();
-        for (Proposal proposal : proposals) {
+        List<ShardChange> admitted = new ArrayList<>();
+        for (ShardChange proposal : proposals) {
             if (inFlight.hasRoomFor(proposal.shard(), proposal.change())) {
                 inFlight.start(proposal.shard(), proposal.change());
                 admitted.add(proposal);
@@ -108,7 +108,7 @@ public record OperationLimits(
     }
 
     /** Living servers that an operation keeps busy. A dead source does nothing. */
-    static List<ServerId> busyServers(ShardOperation operation) {
+    public static List<ServerId> busyServers(ShardOperation operation) {
         List<ServerId> servers = new ArrayList<>(2);
         ServerId source = operation.source();
         ServerId target = operation.target();

@@ -68,13 +68,13 @@ public record PlacementView(
      * Whether so many voters are gone that nothing can change in the shard before one of them returns, or an operator gives them up:
      * those on dead servers, and those that have failed on servers that live. Where nobody leads those count at once.
      */
-    boolean isLost(ShardView shard) {
+    public boolean isLost(ShardView shard) {
         Set<ServerId> gone = new HashSet<>(shard.faults().failed());
         if (shard.leader() == null) {
             gone.addAll(shard.faults().unfitToLead());
         }
         servers.stream()
-                .filter(server -> ServerStanding.of(server) == ServerStanding.DEAD)
+                .filter(server -> ServerEligibility.of(server) == ServerEligibility.DEAD)
                 .forEach(server -> gone.add(server.server()));
         return 2L * shard.voters().stream().filter(gone::contains).count()
                 >= shard.voters().size();

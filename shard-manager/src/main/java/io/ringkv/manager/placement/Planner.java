@@ -1,6 +1,9 @@
 package io.ringkv.manager.placement;
 
 import io.ringkv.common.id.ShardId;
+import io.ringkv.manager.placement.balance.Balancer;
+import io.ringkv.manager.placement.repair.Finding;
+import io.ringkv.manager.placement.repair.PlacementChecker;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -15,7 +18,7 @@ public final class Planner {
      * What to do now, most urgent first; empty when there is nothing. As long as something can be mended nothing is evened
      * out: what is mended may even it out for nothing. What cannot be mended, or is on hold, keeps nothing waiting.
      */
-    public static List<Proposal> propose(PlacementView view) {
+    public static List<ShardChange> propose(PlacementView view) {
         return propose(view, PlacementChecker.check(view));
     }
 
@@ -24,10 +27,10 @@ public final class Planner {
      *
      * @param findings what {@link PlacementChecker} found in this view
      */
-    public static List<Proposal> propose(PlacementView view, List<Finding> findings) {
-        List<Proposal> repairs = new ArrayList<>();
+    public static List<ShardChange> propose(PlacementView view, List<Finding> findings) {
+        List<ShardChange> repairs = new ArrayList<>();
         for (Finding finding : findings) {
-            Proposal remedy = finding.remedy();
+            ShardChange remedy = finding.remedy();
             if (remedy != null) {
                 repairs.add(remedy);
             }

@@ -5,16 +5,16 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 
 /** Some servers, sorted by how many of something each has, and of equals by their numbers. */
-final class ServersByCount {
+public final class ServersByCount {
 
     private final NavigableMap<Integer, BitSet> levels = new TreeMap<>();
 
-    void add(int server, int count) {
+    public void add(int server, int count) {
         levels.computeIfAbsent(count, level -> new BitSet()).set(server);
     }
 
     /** A server that is in here has another count from now on. */
-    void change(int server, int oldCount, int newCount) {
+    public void change(int server, int oldCount, int newCount) {
         BitSet level = levels.get(oldCount);
         if (level == null || !level.get(server)) {
             throw new IllegalStateException("server number " + server + " does not have " + oldCount);
@@ -27,7 +27,7 @@ final class ServersByCount {
     }
 
     /** From a count to the servers that have it, lowest count first. Not to be changed. */
-    NavigableMap<Integer, BitSet> ascending() {
+    public NavigableMap<Integer, BitSet> ascending() {
         return levels;
     }
 

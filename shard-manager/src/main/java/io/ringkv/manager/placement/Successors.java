@@ -1,7 +1,7 @@
 package io.ringkv.manager.placement;
 
 /** Who shall lead a shard when its leader has to go: of the voters that may lead the one that leads the fewest shards. */
-final class Successors {
+public final class Successors {
 
     private Successors() {}
 
@@ -10,7 +10,7 @@ final class Successors {
      *
      * @param leaving the server that shall not lead
      */
-    static int choose(Layout layout, int shard, int leaving) {
+    public static int choose(Layout layout, int shard, int leaving) {
         int best = Layout.NONE;
         int readOnly = Layout.NONE;
         for (int voter : layout.voters(shard)) {
@@ -24,7 +24,7 @@ final class Successors {
     }
 
     /** Whether another voter than this one may lead and takes growth. */
-    static boolean hasWritable(Layout layout, int shard, int leader) {
+    public static boolean hasWritable(Layout layout, int shard, int leader) {
         for (int voter : layout.voters(shard)) {
             if (voter != leader && mayLead(layout, shard, voter)) {
                 return true;
@@ -34,19 +34,19 @@ final class Successors {
     }
 
     /** Whether the server may be given shards to lead, so that leaders are spread more evenly. */
-    static boolean mayLead(Layout layout, int server) {
-        return layout.standing(server) == ServerStanding.SERVING
+    public static boolean mayLead(Layout layout, int server) {
+        return layout.standing(server) == ServerEligibility.SERVING
                 && !layout.server(server).isReadOnly();
     }
 
     /** Whether its replica of this shard may be made its leader. */
-    static boolean mayLead(Layout layout, int shard, int server) {
+    public static boolean mayLead(Layout layout, int shard, int server) {
         return mayLead(layout, server) && isFit(layout, shard, server);
     }
 
     /** Whether it can lead at all: better a leader that takes no growth than none. */
     private static boolean canLead(Layout layout, int shard, int server) {
-        return layout.standing(server) == ServerStanding.SERVING && isFit(layout, shard, server);
+        return layout.standing(server) == ServerEligibility.SERVING && isFit(layout, shard, server);
     }
 
     private static boolean isFit(Layout layout, int shard, int server) {

@@ -1,7 +1,7 @@
 package io.ringkv.manager.placement;
 
 /** How many replicas of one shard each zone may hold, so that the loss of a zone costs a shard as little as possible. */
-final class ZoneLimits {
+public final class ZoneLimits {
 
     private ZoneLimits() {}
 
@@ -9,7 +9,7 @@ final class ZoneLimits {
      * The smallest limit, the same for all zones, under which all replicas of a shard find room; a zone with fewer servers
      * than that is limited by their number.
      */
-    static int[] perShard(Zones zones, int replicationFactor) {
+    public static int[] perShard(Zones zones, int replicationFactor) {
         for (int limit = 1; limit <= zones.largestZone(); limit++) {
             int[] limits = limited(zones, limit);
             int room = 0;

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.TreeMap;
 
 /** Servers by number, and the zone of each by number; both numbers count from 0. */
-final class Zones {
+public final class Zones {
 
     private final int[] zoneOfServer;
     private final int[] serversOfZone;
@@ -19,7 +19,7 @@ final class Zones {
     }
 
     /** Numbers the servers in the order given and the zones in the order of their names. */
-    static Zones of(List<Candidate> servers) {
+    public static Zones of(List<Candidate> servers) {
         TreeMap<String, Integer> numbers = new TreeMap<>();
         servers.forEach(server -> numbers.put(server.zone(), 0));
         int next = 0;
@@ -32,15 +32,15 @@ final class Zones {
         return new Zones(zoneOfServer, next);
     }
 
-    int servers() {
+    public int servers() {
         return zoneOfServer.length;
     }
 
-    int zones() {
+    public int zones() {
         return serversOfZone.length;
     }
 
-    int zoneOf(int server) {
+    public int zoneOf(int server) {
         return zoneOfServer[server];
     }
 

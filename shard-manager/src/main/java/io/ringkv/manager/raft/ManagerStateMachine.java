@@ -1,7 +1,7 @@
 package io.ringkv.manager.raft;
 
-import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.file.DurableFiles;
 import io.ringkv.manager.log.EntryCodec;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.log.StateSnapshot;
@@ -9,14 +9,14 @@ import io.ringkv.manager.log.UnreadableLogException;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterMachine;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.manager.state.EventText;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.RecordedEvent;
-import io.ringkv.raft.GroupDirectory;
+import io.ringkv.manager.state.event.EventText;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.LogStateMachine;
-import io.ringkv.raft.SnapshotDirectory;
-import io.ringkv.raft.SnapshotSchedule;
+import io.ringkv.raft.snapshot.SnapshotDirectory;
+import io.ringkv.raft.snapshot.SnapshotSchedule;
+import io.ringkv.raft.storage.GroupDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,9 +2,9 @@ package io.ringkv.manager.raft;
 
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.manager.member.MemberGroup;
-import io.ringkv.manager.roster.GroupSighting;
-import io.ringkv.manager.roster.MemberProgress;
+import io.ringkv.manager.membership.MemberGroup;
+import io.ringkv.manager.membership.roster.GroupObservation;
+import io.ringkv.manager.membership.roster.MemberProgress;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.RaftDivision;
@@ -36,7 +36,7 @@ final class RaftMemberGroup implements MemberGroup {
     }
 
     @Override
-    public @Nullable GroupSighting sighting() {
+    public @Nullable GroupObservation sighting() {
         RaftDivision open = division.get();
         if (open == null) {
             return null;
@@ -53,7 +53,7 @@ final class RaftMemberGroup implements MemberGroup {
                             follower.silentMillis(), Math.max(0, now.commitIndex() - follower.matchIndex())));
         }
         long staged = open.staged();
-        return new GroupSighting(
+        return new GroupObservation(
                 leadsReady,
                 now.term(),
                 self,

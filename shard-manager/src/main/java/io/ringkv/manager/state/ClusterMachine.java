@@ -1,6 +1,7 @@
 package io.ringkv.manager.state;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.manager.state.event.ClusterEvent;
 import java.util.ArrayList;
 import java.util.List;
 

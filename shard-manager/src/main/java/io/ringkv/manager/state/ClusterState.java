@@ -4,11 +4,11 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.manager.operation.Cleaning;
+import io.ringkv.manager.membership.roster.ManagerRoster;
+import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.Operations;
-import io.ringkv.manager.operation.ShardBooks;
-import io.ringkv.manager.roster.ManagerRoster;
+import io.ringkv.manager.operation.PendingDeletion;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterState(
         int level,
-        @Nullable Founding founding,
+        @Nullable BootstrapRecord founding,
         long ringEpoch,
         SortedMap<ShardId, ManagedShard> shards,
         SortedMap<ServerId, RegisteredServer> servers,
@@ -92,7 +92,7 @@ public record ClusterState(
      *
      * @throws IllegalStateException before the cluster exists
      */
-    public Founding requireFounding() {
+    public BootstrapRecord requireFounding() {
         if (founding == null) {
             throw new IllegalStateException("the cluster does not exist yet");
         }
@@ -105,7 +105,7 @@ public record ClusterState(
      * @throws IllegalStateException before the cluster exists
      */
     public ShardMap shardMap() {
-        Founding founded = requireFounding();
+        BootstrapRecord founded = requireFounding();
         return new ShardMap(
                 founded.cluster(),
                 ringEpoch,
@@ -126,7 +126,7 @@ public record ClusterState(
      *
      * @throws IllegalStateException if it is not
      */
-    RegisteredServer requireServer(ServerId server) {
+    public RegisteredServer requireServer(ServerId server) {
         RegisteredServer known = servers.get(server);
         if (known == null) {
             throw new IllegalStateException("server " + server + " is not registered");
@@ -135,7 +135,7 @@ public record ClusterState(
     }
 
     /** How many servers, this one not counted, can be given replicas, as far as is logged. */
-    long usableServersWithout(ServerId server) {
+    public long usableServersWithout(ServerId server) {
         return servers.values().stream()
                 .filter(other -> other.isUsable() && !other.record().id().equals(server))
                 .count();
@@ -205,27 +205,27 @@ public record ClusterState(
     }
 
     /** What operations on a shard go by; null if there is no such shard. */
-    public @Nullable ShardBooks booksOf(ShardId shard) {
+    public @Nullable CommittedShardState booksOf(ShardId shard) {
         ManagedShard known = shards.get(shard);
         if (known == null) {
             return null;
         }
         Set<ServerId> cleaning = operations.cleanings().stream()
                 .filter(wish -> wish.shard().equals(shard))
-                .map(Cleaning::server)
+                .map(PendingDeletion::server)
                 .collect(Collectors.toUnmodifiableSet());
-        return new ShardBooks(known.record().voters(), known.reservedEpoch(), cleaning);
+        return new CommittedShardState(known.record().voters(), known.reservedEpoch(), cleaning);
     }
 
     /** Whether a server that is not removed, other than this one, has the label. */
-    boolean isLabelTaken(String label, ServerId except) {
+    public boolean isLabelTaken(String label, ServerId except) {
         return servers.values().stream()
                 .map(RegisteredServer::record)
                 .filter(record -> record.state() != ServerState.REMOVED)
                 .anyMatch(record -> record.label().equals(label) && !record.id().equals(except));
     }
 
-    ClusterState withFounding(Founding newFounding) {
+    public ClusterState withFounding(BootstrapRecord newFounding) {
         return new ClusterState(
                 level,
                 newFounding,
@@ -238,21 +238,21 @@ public record ClusterState(
                 history);
     }
 
-    ClusterState withServer(RegisteredServer server) {
+    public ClusterState withServer(RegisteredServer server) {
         SortedMap<ServerId, RegisteredServer> changed = new TreeMap<>(servers);
         changed.put(server.record().id(), server);
         return new ClusterState(
                 level, founding, ringEpoch, shards, changed, replicationFactor, operations, managers, history);
     }
 
-    ClusterState withShards(Iterable<ManagedShard> newer) {
+    public ClusterState withShards(Iterable<ManagedShard> newer) {
         SortedMap<ShardId, ManagedShard> changed = new TreeMap<>(shards);
         newer.forEach(shard -> changed.put(shard.record().id(), shard));
         return new ClusterState(
                 level, founding, ringEpoch, changed, servers, replicationFactor, operations, managers, history);
     }
 
-    ClusterState withReplicationFactor(int newReplicationFactor) {
+    public ClusterState withReplicationFactor(int newReplicationFactor) {
         return new ClusterState(
                 level, founding, ringEpoch, shards, servers, newReplicationFactor, operations, managers, history);
     }
@@ -262,7 +262,7 @@ public record ClusterState(
      *
      * @throws IllegalStateException if it does not exist
      */
-    ManagedShard requireShard(ShardId shard) {
+    public ManagedShard requireShard(ShardId shard) {
         ManagedShard known = shards.get(shard);
         if (known == null) {
             throw new IllegalStateException("shard " + shard + " was changed but does not exist");
@@ -270,17 +270,17 @@ public record ClusterState(
         return known;
     }
 
-    ClusterState withReservedEpoch(ShardId shard, long epoch) {
+    public ClusterState withReservedEpoch(ShardId shard, long epoch) {
         ManagedShard known = requireShard(shard);
         return epoch <= known.reservedEpoch() ? this : withShards(List.of(known.withReserved(epoch)));
     }
 
-    ClusterState withOperations(Operations newer) {
+    public ClusterState withOperations(Operations newer) {
         return new ClusterState(
                 level, founding, ringEpoch, shards, servers, replicationFactor, newer, managers, history);
     }
 
-    ClusterState withManagers(ManagerRoster newer) {
+    public ClusterState withManagers(ManagerRoster newer) {
         return new ClusterState(
                 level, founding, ringEpoch, shards, servers, replicationFactor, operations, newer, history);
     }

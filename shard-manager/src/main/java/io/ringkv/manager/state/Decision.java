@@ -1,6 +1,7 @@
 package io.ringkv.manager.state;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.manager.state.event.ClusterEvent;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,19 +21,19 @@ public record Decision(List<ClusterEvent> events, @Nullable Refusal refusal) {
         }
     }
 
-    static Decision of(ClusterEvent event) {
+    public static Decision of(ClusterEvent event) {
         return new Decision(List.of(event), null);
     }
 
-    static Decision nothing() {
+    public static Decision nothing() {
         return new Decision(List.of(), null);
     }
 
-    static Decision refuse(ErrorCode code, String sentence) {
+    public static Decision refuse(ErrorCode code, String sentence) {
         return new Decision(List.of(), Refusal.of(code, sentence));
     }
 
-    static Decision refuse(ErrorCode code, String sentence, String advice) {
+    public static Decision refuse(ErrorCode code, String sentence, String advice) {
         return new Decision(List.of(), new Refusal(code, sentence, advice));
     }
 }

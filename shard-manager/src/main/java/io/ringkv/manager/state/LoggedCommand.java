@@ -1,6 +1,7 @@
 package io.ringkv.manager.state;
 
 import io.ringkv.common.id.ManagerId;
+import io.ringkv.manager.state.command.ClusterCommand;
 import java.util.Objects;
 
 /**

@@ -74,12 +74,12 @@ public record ManagedShard(
     }
 
     /** The same shard after this replica epoch was handed out. */
-    ManagedShard withReserved(long epoch) {
+    public ManagedShard withReserved(long epoch) {
         return new ManagedShard(record, lineage, level, settled, Math.max(reservedEpoch, epoch), formerGroup);
     }
 
     /** The same shard with other voters, published under this replica epoch. */
-    ManagedShard withVoters(List<ServerId> voters, long replicaEpoch) {
+    public ManagedShard withVoters(List<ServerId> voters, long replicaEpoch) {
         List<ReplicaRecord> replicas = voters.stream()
                 .map(voter -> new ReplicaRecord(voter, ReplicaRole.VOTER))
                 .toList();
@@ -102,7 +102,7 @@ public record ManagedShard(
      * @param from group of the replica that it is made of
      * @param group of the new incarnation
      */
-    ManagedShard recovered(ServerId survivor, GroupId from, GroupId group) {
+    public ManagedShard recovered(ServerId survivor, GroupId from, GroupId group) {
         long epoch = reservedEpoch + 1;
         ShardRecord next = new ShardRecord(
                 record.id(),

@@ -3,25 +3,29 @@ package io.ringkv.manager.state;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.manager.operation.Cleaning;
+import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
-import io.ringkv.manager.operation.ShardBooks;
+import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.Transition;
 import io.ringkv.manager.operation.VoterConfiguration;
+import io.ringkv.manager.state.event.ClusterEvent;
+import io.ringkv.manager.state.event.DeletionOrdered;
+import io.ringkv.manager.state.event.OperationChanged;
+import io.ringkv.manager.state.event.ReplicasChanged;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** What commands about running operations have in common. */
-final class OperationEvents {
+public final class OperationEvents {
 
     private OperationEvents() {}
 
     /** What an operation can be changed by: itself, and the books of its shard. */
-    interface Change {
+    public interface Change {
         /** Null if nothing changes. */
         @Nullable
-        Transition of(Operation operation, ShardBooks books);
+        Transition of(Operation operation, CommittedShardState books);
     }
 
     /**
@@ -31,7 +35,7 @@ final class OperationEvents {
      * @param facts who votes now, if known
      * @param unchanged what is said if nothing changes
      */
-    static Decision decide(
+    public static Decision decide(
             ClusterState state,
             long number,
             @Nullable Long changes,
@@ -47,7 +51,7 @@ final class OperationEvents {
                     ErrorCode.CONDITION_FAILED,
                     "Operation " + number + " has gone on: change " + operation.changes() + ", not " + changes);
         }
-        ShardBooks books = state.booksOf(operation.order().shard());
+        CommittedShardState books = state.booksOf(operation.order().shard());
         Transition transition = books == null ? null : change.of(operation, books);
         return transition == null
                 ? Decision.refuse(ErrorCode.CONDITION_FAILED, "Operation " + number + " " + unchanged)
@@ -68,7 +72,8 @@ final class OperationEvents {
         for (ServerId server : transition.toClean()) {
             if (facts != null) {
                 epoch++;
-                events.add(new CleaningOrdered(new Cleaning(id, shard.record().group(), server, epoch, facts)));
+                events.add(new DeletionOrdered(
+                        new PendingDeletion(id, shard.record().group(), server, epoch, facts)));
             }
         }
         return events;

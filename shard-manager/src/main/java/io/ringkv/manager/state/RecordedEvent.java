@@ -1,5 +1,6 @@
 package io.ringkv.manager.state;
 
+import io.ringkv.manager.state.event.ClusterEvent;
 import java.util.Objects;
 
 /**

@@ -62,7 +62,7 @@ public record RegisteredServer(
     }
 
     /** The same server, to be emptied or to be kept. */
-    RegisteredServer withDraining(boolean newDraining) {
+    public RegisteredServer withDraining(boolean newDraining) {
         boolean isHeard = record.state() == ServerState.ACTIVE || record.state() == ServerState.DRAINING;
         ServerState heard = newDraining ? ServerState.DRAINING : ServerState.ACTIVE;
         return new RegisteredServer(
@@ -70,12 +70,12 @@ public record RegisteredServer(
     }
 
     /** The same server, worked on or no longer. */
-    RegisteredServer withMaintenance(@Nullable Maintenance newMaintenance) {
+    public RegisteredServer withMaintenance(@Nullable Maintenance newMaintenance) {
         return new RegisteredServer(record, version, levelHighest, draining, newMaintenance);
     }
 
     /** The same server, no longer part of the cluster. */
-    RegisteredServer removed() {
+    public RegisteredServer removed() {
         return new RegisteredServer(record.withState(ServerState.REMOVED), version, levelHighest, false, null);
     }
 }

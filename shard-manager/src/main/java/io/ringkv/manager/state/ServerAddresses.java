@@ -35,13 +35,13 @@ public record ServerAddresses(String client, String peer, String raft, String ht
      * Whether the doors whose addresses are fixed for the life of a server are the same: Raft compares members by id alone
      * and would go on at the old address. HTTP may move.
      */
-    boolean isSameDoorsAs(ServerRecord record) {
+    public boolean isSameDoorsAs(ServerRecord record) {
         return client.equals(record.clientAddress())
                 && peer.equals(record.peerAddress())
                 && raft.equals(record.raftAddress());
     }
 
-    String describe() {
+    public String describe() {
         return client + " / " + peer + " / " + raft;
     }
 }

@@ -11,8 +11,8 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.log.StateMessages;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.ManagerGrpc;
 import io.ringkv.rpc.ManagerJoinReply;
@@ -39,8 +39,8 @@ class BootstrapIT {
     @Test
     void createsNoClusterWhileAFounderHasNotPromisedItselfToIt() {
         try (ManagerGroup managers = new ManagerGroup(directory, 3)) {
-            Founding wide = founding(managers, 1, List.of(0, 1, 2));
-            Founding narrow = founding(managers, 2, List.of(2));
+            BootstrapRecord wide = founding(managers, 1, List.of(0, 1, 2));
+            BootstrapRecord narrow = founding(managers, 2, List.of(2));
             join(managers, 0, wide, false);
             join(managers, 1, wide, false);
             awaitLeaderOfFirstTwo(managers);
@@ -69,7 +69,7 @@ class BootstrapIT {
                     .sorted(Comparator.comparing(index ->
                             HostPort.parse(managers.addresses().get(index)).port()))
                     .toList();
-            Founding founding = founding(managers, 1, byPort);
+            BootstrapRecord founding = founding(managers, 1, byPort);
             join(managers, byPort.get(0), founding, false);
             join(managers, byPort.get(1), founding, false);
             int unused = managers.awaitLeader();
@@ -97,14 +97,14 @@ class BootstrapIT {
                 () -> managers.process(0).isLeader() || managers.process(1).isLeader());
     }
 
-    private static Founding founding(ManagerGroup managers, int number, List<Integer> founders) {
+    private static BootstrapRecord founding(ManagerGroup managers, int number, List<Integer> founders) {
         List<ManagerRecord> records = new ArrayList<>();
         for (int index : founders) {
             ManagerRecord self = managers.process(index).self();
             records.add(new ManagerRecord(
                     self.id(), "m" + (index + 1), self.clientAddress(), self.peerAddress(), self.raftAddress()));
         }
-        return new Founding(
+        return new BootstrapRecord(
                 new ClusterId(new UUID(1, number)),
                 new GroupId(new UUID(2, number)),
                 records,
@@ -112,7 +112,7 @@ class BootstrapIT {
     }
 
     /** What a coordinating manager sends; it may end at any point between two of these. */
-    private static void join(ManagerGroup managers, int index, Founding founding, boolean complete) {
+    private static void join(ManagerGroup managers, int index, BootstrapRecord founding, boolean complete) {
         ManagerJoinRequest.Builder request = ManagerJoinRequest.newBuilder()
                 .setClusterId(IdMessages.toBytes(founding.cluster()))
                 .setGroupId(IdMessages.toBytes(founding.managerGroup()))

@@ -3,7 +3,7 @@ package io.ringkv.manager.cluster;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerProcess;
-import io.ringkv.manager.roster.RosterLimits;
+import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.rpc.AdminGrpc;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.BootstrapRequest;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.CreateCluster;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.command.CreateCluster;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
@@ -44,7 +44,7 @@ class ControlSimulationTest {
         private final String context;
         private final Random random;
         private final SimulatedGroup group;
-        private final Founding founding;
+        private final BootstrapRecord founding;
         private final List<Server> servers = new ArrayList<>();
 
         /** For every shard the one Raft group in which it was ever created. */

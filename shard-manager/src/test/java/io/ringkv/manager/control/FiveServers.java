@@ -3,16 +3,17 @@ package io.ringkv.manager.control;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.liveness.LivenessLimits;
-import io.ringkv.manager.state.ClusterCommand;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.CreateCluster;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.LoggedCommand;
-import io.ringkv.manager.state.MarkServer;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.ServerSuspicion;
-import io.ringkv.rpc.support.ShardMapPublisher;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -21,29 +22,30 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Five servers, links between them that can be cut, and the manager they report to; what they report a subclass says. */
-abstract class FiveServers {
+public abstract class FiveServers {
 
     static final long TICK = 500;
-    static final int SERVERS = 5;
+    public static final int SERVERS = 5;
 
     private static final ManagerId SELF = new ManagerId(1);
     private static final long TERM = 4;
 
-    final MemoryLog log = new MemoryLog();
+    public final MemoryLog log = new MemoryLog();
 
     /** Links that are cut, {@code from>to}; 0 is the manager. */
-    final Set<String> cut = new HashSet<>();
+    public final Set<String> cut = new HashSet<>();
 
-    final Set<Integer> dead = new HashSet<>();
+    public final Set<Integer> dead = new HashSet<>();
 
-    @SuppressWarnings("NullAway.Init") // set by lead()
-    LeaderDuties duties;
+    @SuppressWarnings("NullAway.Init")
+    public // set by lead()
+    ClusterController duties;
 
     private final Map<String, Long> silent = new TreeMap<>();
     private long sequence;
 
     /** Registers the servers under a manager that leads. */
-    final void lead(Founding founding, boolean placed) {
+    public final void lead(BootstrapRecord founding, boolean placed) {
         log.leadIn(TERM, SELF);
         propose(new CreateCluster(founding), 0);
         for (int number = 1; number <= SERVERS; number++) {
@@ -53,7 +55,7 @@ abstract class FiveServers {
         if (placed) {
             propose(Clusters.place(founding.settings()), TERM);
         }
-        duties = new LeaderDuties(
+        duties = new ClusterController(
                 TERM,
                 ControlSettings.of(new LivenessLimits(TICK, 3_000, 10_000)),
                 log.state(),
@@ -68,11 +70,11 @@ abstract class FiveServers {
         var unused = log.propose(new LoggedCommand(1, 1, SELF, decidedInTerm, command));
     }
 
-    final @Nullable ServerState stateOf(int number) {
+    public final @Nullable ServerState stateOf(int number) {
         return log.state().stateOf(Clusters.server(number));
     }
 
-    final ServerSuspicion suspicion(int number) {
+    public final ServerSuspicion suspicion(int number) {
         return duties.suspicions().report().getServersList().stream()
                 .filter(server -> server.getServer().equals("s" + number))
                 .findFirst()
@@ -80,7 +82,7 @@ abstract class FiveServers {
     }
 
     /** Time goes on; whoever can reports to the manager. */
-    final void pass(int ticks) {
+    public final void pass(int ticks) {
         for (int i = 0; i < ticks; i++) {
             sequence++;
             for (int number = 1; number <= SERVERS; number++) {
@@ -90,7 +92,7 @@ abstract class FiveServers {
                             .setBootId(1)
                             .setSequence(sequence);
                     report(number, heartbeat);
-                    Fleet.Reception unused = duties.heartbeat(Clusters.server(number), heartbeat.build());
+                    HeartbeatCache.Reception unused = duties.heartbeat(Clusters.server(number), heartbeat.build());
                 }
             }
             duties.tick(TICK);
@@ -99,10 +101,10 @@ abstract class FiveServers {
     }
 
     /** Adds what this server reports. */
-    abstract void report(int number, HeartbeatRequest.Builder heartbeat);
+    protected abstract void report(int number, HeartbeatRequest.Builder heartbeat);
 
     /** How long a link has been silent, looked at once per tick. */
-    final long silence(String link, boolean answers) {
+    public final long silence(String link, boolean answers) {
         long silence = answers ? 0 : silent.getOrDefault(link, 0L) + TICK;
         silent.put(link, silence);
         return silence;

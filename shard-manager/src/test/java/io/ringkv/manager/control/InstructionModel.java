@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;
-import io.ringkv.server.replica.ServerRules;
+import io.ringkv.server.replica.instruction.ServerRules;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;

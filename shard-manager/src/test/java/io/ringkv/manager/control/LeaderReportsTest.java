@@ -3,6 +3,7 @@ package io.ringkv.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ManagerId;
+import io.ringkv.manager.control.admin.StatusReport;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Disagreement;

@@ -7,20 +7,22 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.manager.control.admin.StatusReport;
+import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.liveness.LivenessLimits;
-import io.ringkv.manager.state.ClusterCommand;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.CreateCluster;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.DigestAt;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
-import io.ringkv.rpc.support.ShardMapPublisher;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +43,7 @@ abstract class LeadingManager {
     long groups;
 
     @SuppressWarnings("NullAway.Init") // set by lead()
-    LeaderDuties duties;
+    ClusterController duties;
 
     // ---- The world around.
 
@@ -49,7 +51,7 @@ abstract class LeadingManager {
         return new StatusReport(log.state(), log.leadership(), SELF, log.silentMillis(), duties).make();
     }
 
-    void lead(Founding founding) {
+    void lead(BootstrapRecord founding) {
         log.leadIn(3, SELF);
         var unused = log.propose(new LoggedCommand(1, 1, SELF, 0, new CreateCluster(founding)));
         leadAgain(4);
@@ -57,7 +59,7 @@ abstract class LeadingManager {
 
     void leadAgain(long term) {
         log.leadIn(term, SELF);
-        duties = new LeaderDuties(
+        duties = new ClusterController(
                 term,
                 settings,
                 log.state(),
@@ -151,7 +153,7 @@ abstract class LeadingManager {
 
         List<Instruction> beatWithoutObeying() {
             sequence++;
-            Fleet.Reception unused = duties.heartbeat(id(number), heartbeat(sequence, 1));
+            HeartbeatCache.Reception unused = duties.heartbeat(id(number), heartbeat(sequence, 1));
             duties.stateChanged(log.state());
             return duties.instructionsFor(id(number));
         }

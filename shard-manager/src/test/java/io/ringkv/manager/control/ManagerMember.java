@@ -3,18 +3,19 @@ package io.ringkv.manager.control;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterMachine;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.ServerAddresses;
+import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.ServerRecord;
-import io.ringkv.rpc.support.ShardMapPublisher;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -28,12 +29,12 @@ final class ManagerMember implements ClusterLog {
 
     private final ManagerId id;
     private final ManagersModel group;
-    private final ServerDesk serverDesk;
-    private final AdminDesk adminDesk;
+    private final HeartbeatHandler serverDesk;
+    private final AdminHandler adminDesk;
 
     private ClusterState state = ClusterState.EMPTY;
     private int applied;
-    private @Nullable LeaderDuties duties;
+    private @Nullable ClusterController duties;
     private long deposedMillis;
     private long tickedMillis;
     private boolean isUp = true;
@@ -45,8 +46,9 @@ final class ManagerMember implements ClusterLog {
     ManagerMember(ManagerId id, ManagersModel group) {
         this.id = id;
         this.group = group;
-        this.serverDesk = new ServerDesk(this, (command, term) -> propose(new LoggedCommand(1, 1, id, term, command)));
-        this.adminDesk = new AdminDesk(
+        this.serverDesk =
+                new HeartbeatHandler(this, (command, term) -> propose(new LoggedCommand(1, 1, id, term, command)));
+        this.adminDesk = new AdminHandler(
                 this, (command, term, epoch) -> propose(new LoggedCommand(1, 1, id, term, epoch, command)));
     }
 
@@ -55,7 +57,7 @@ final class ManagerMember implements ClusterLog {
     }
 
     @Nullable
-    LeaderDuties duties() {
+    ClusterController duties() {
         return duties;
     }
 
@@ -99,7 +101,7 @@ final class ManagerMember implements ClusterLog {
         tickedMillis = now();
         silentMillis.clear();
         deposedMillis = 0;
-        duties = new LeaderDuties(
+        duties = new ClusterController(
                 term,
                 group.settings(),
                 state,
@@ -114,7 +116,7 @@ final class ManagerMember implements ClusterLog {
             return;
         }
         catchUp();
-        LeaderDuties leading = duties;
+        ClusterController leading = duties;
         if (leading == null) {
             tickedMillis = now();
             return;
@@ -199,7 +201,7 @@ final class ManagerMember implements ClusterLog {
         if (!isAwake()) {
             return;
         }
-        LeaderDuties leading = duties;
+        ClusterController leading = duties;
         ServerId server = IdMessages.serverId(heartbeat.getServerId());
         HeartbeatRequest before = leading == null ? null : leading.fleet().latest(server);
         HeartbeatReply reply = serverDesk.heartbeat(heartbeat, leading, group.recordOfLeader());

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Seeded worlds of servers, shards and managers, in virtual time: see {@link SimulatedCluster} for what is real, {@link
- * Troubles} for what happens, {@link SimulationChecks} and {@link ShardModel} for what must hold after every event. When
+ * SimulatedFaults} for what happens, {@link SimulationChecks} and {@link ShardModel} for what must hold after every event. When
  * troubles end, every operation ends, every shard has its replicas and no server anything else, all is even, and then there
  * is stillness.
  */

@@ -3,7 +3,7 @@ package io.ringkv.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.shardmap.ServerState;
-import io.ringkv.manager.state.ServerMarked;
+import io.ringkv.manager.state.event.ServerMarked;
 import org.junit.jupiter.api.Test;
 
 /** No silence of servers counts that was heard by nobody. */

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /** A log of one member: what is proposed is committed at once, unless it is told to lose it. */
-final class MemoryLog implements ClusterLog {
+public final class MemoryLog implements ClusterLog {
 
     final List<LoggedCommand> entries = new ArrayList<>();
 
@@ -22,7 +22,7 @@ final class MemoryLog implements ClusterLog {
     private Leadership leadership = Leadership.NONE;
     private boolean losesProposals;
 
-    void leadIn(long term, ManagerId self) {
+    public void leadIn(long term, ManagerId self) {
         leadership = new Leadership(true, term, self);
     }
 

@@ -3,9 +3,9 @@ package io.ringkv.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.manager.placement.OperationLimits;
-import io.ringkv.manager.placement.Plan;
-import io.ringkv.manager.placement.PlannedChange;
 import io.ringkv.manager.placement.ServerView;
+import io.ringkv.manager.placement.plan.Plan;
+import io.ringkv.manager.placement.plan.PlannedChange;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DrainServer;
@@ -120,7 +120,7 @@ class PlanAgreesTest {
     }
 
     private static void agrees(SimulatedCluster cluster, PlannedChange change, Runnable deed) {
-        LeaderDuties duties = Objects.requireNonNull(
+        ClusterController duties = Objects.requireNonNull(
                 Objects.requireNonNull(cluster.managers.leader()).duties());
         Plan plan = Plan.of(duties.placementView(), change, LIMITS);
         assertThat(plan.isPossible()).as("%s", plan.refusals()).isTrue();

@@ -95,7 +95,7 @@ class ProbedServersTest extends FiveServers {
     private final Map<Integer, Integer> asksAlso = new TreeMap<>();
 
     @Override
-    void report(int number, HeartbeatRequest.Builder heartbeat) {
+    protected void report(int number, HeartbeatRequest.Builder heartbeat) {
         for (int other = 1; other <= SERVERS; other++) {
             if (other == number) {
                 continue;

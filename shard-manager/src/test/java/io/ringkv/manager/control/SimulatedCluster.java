@@ -7,12 +7,12 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.placement.Planner;
-import io.ringkv.manager.placement.Proposal;
+import io.ringkv.manager.placement.ShardChange;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.CreateCluster;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.manager.state.command.CreateCluster;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DrainServer;
 import io.ringkv.rpc.MaintainServer;
@@ -129,7 +129,7 @@ final class SimulatedCluster {
     void live(double hours) {
         place();
         settle();
-        Troubles troubles = new Troubles(this);
+        SimulatedFaults troubles = new SimulatedFaults(this);
         while (queue.elapsedMillis() < hours * 3_600_000) {
             troubles.strike();
             settle();
@@ -224,7 +224,7 @@ final class SimulatedCluster {
     private @Nullable String flawOfRest() {
         ClusterState state = managers.state();
         ManagerMember leader = managers.leader();
-        LeaderDuties duties = leader == null ? null : leader.duties();
+        ClusterController duties = leader == null ? null : leader.duties();
         if (duties == null) {
             return "no manager leads";
         }
@@ -235,7 +235,7 @@ final class SimulatedCluster {
         if (state.operations().cleanings().stream().anyMatch(cleaning -> isToBeHeard(cleaning.server()))) {
             return "not cleaned: " + state.operations().cleanings();
         }
-        List<Proposal> proposals = Planner.propose(duties.placementView());
+        List<ShardChange> proposals = Planner.propose(duties.placementView());
         return proposals.isEmpty() ? null : "still proposed: " + proposals;
     }
 

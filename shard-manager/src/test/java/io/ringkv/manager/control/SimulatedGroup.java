@@ -3,17 +3,18 @@ package io.ringkv.manager.control;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.log.EntryCodec;
 import io.ringkv.manager.state.Applied;
-import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.ClusterInvariants;
 import io.ringkv.manager.state.ClusterMachine;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
-import io.ringkv.rpc.support.ShardMapPublisher;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -89,12 +90,14 @@ final class SimulatedGroup {
     @Nullable
     Answer heartbeat(ServerId server, HeartbeatRequest heartbeat, boolean strays) {
         Member member = strays ? members.get(random.nextInt(members.size())) : leader;
-        LeaderDuties duties = member.duties;
+        ClusterController duties = member.duties;
         if (duties == null || member.applied.stateOf(server) == null) {
             return null;
         }
-        Fleet.Reception reception = duties.heartbeat(server, heartbeat);
-        return reception == Fleet.Reception.NEWEST ? new Answer(duties.term(), duties.instructionsFor(server)) : null;
+        HeartbeatCache.Reception reception = duties.heartbeat(server, heartbeat);
+        return reception == HeartbeatCache.Reception.NEWEST
+                ? new Answer(duties.term(), duties.instructionsFor(server))
+                : null;
     }
 
     /** A request that holds whoever leads. */
@@ -128,7 +131,7 @@ final class SimulatedGroup {
         private final ManagerId id;
         private ClusterState applied = ClusterState.EMPTY;
         private int appliedIndex;
-        private @Nullable LeaderDuties duties;
+        private @Nullable ClusterController duties;
 
         Member(ManagerId id) {
             this.id = id;
@@ -137,7 +140,7 @@ final class SimulatedGroup {
         /** A leader is ready once it has applied all. */
         void lead(long newTerm) {
             catchUp();
-            duties = new LeaderDuties(
+            duties = new ClusterController(
                     newTerm,
                     new ControlSettings(new LivenessLimits(TICK, 3_000, 10_000), 3, 2_000, 30_000, 5, 100, operations),
                     applied,

@@ -4,15 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.common.id.ManagerId;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.Founding;
 import io.ringkv.process.IdentityLines;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ManagerIdentityFormatTest {
 
-    private static final Founding FOUNDING = Clusters.founding(3, 6, 3);
+    private static final BootstrapRecord FOUNDING = Clusters.founding(3, 6, 3);
     private static final ManagerIdentity FRESH = ManagerIdentity.fresh(new ManagerId(1));
 
     private final ManagerIdentityFormat format = new ManagerIdentityFormat();
@@ -39,7 +39,7 @@ class ManagerIdentityFormatTest {
 
     @Test
     void keepsTheStandingOfOneThatCameLater() {
-        Standing known = new Standing(Clusters.CLUSTER, null, Clusters.manager(1), 0);
+        JoinRecord known = new JoinRecord(Clusters.CLUSTER, null, Clusters.manager(1), 0);
         ManagerIdentity standby = FRESH.withStanding(known);
         ManagerIdentity prepared =
                 standby.withStanding(known.prepared(FOUNDING.managerGroup(), Clusters.manager(1), 4));

@@ -3,12 +3,13 @@ package io.ringkv.manager.main;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.common.config.Config;
-import io.ringkv.common.config.ConfigLoader;
-import io.ringkv.common.config.ConfigTemplate;
+import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.process.Ports;
+import io.ringkv.process.config.Config;
+import io.ringkv.process.config.ConfigLoader;
+import io.ringkv.process.config.ConfigTemplate;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ManagerSettingsTest {
 
-    private static final Path DOCUMENT = Path.of("..", "conf", "manager.yaml");
+    private static final Path DOCUMENT = SourceTree.path("conf/manager.yaml");
 
     @Test
     void areDocumentedAsTheyAre() throws IOException {

@@ -3,10 +3,10 @@ package io.ringkv.manager.operation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ShardId;
-import io.ringkv.manager.state.AdvanceOperation;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.UndoOperation;
+import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.UndoOperation;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -31,12 +31,12 @@ class LargeCopyTest {
     void goesOnWithItAlsoWhileNobodyLeads() {
         untilCopying();
         assertThat(operation().step()).isEqualTo(OperationStep.ADD);
-        assertThat(next(HOUR_MILLIS)).isInstanceOf(DriverAct.Wait.class);
+        assertThat(next(HOUR_MILLIS)).isInstanceOf(OperationAction.Wait.class);
 
         shard.dead.add(shard.leader);
-        assertThat(next(HOUR_MILLIS)).isInstanceOf(DriverAct.Wait.class);
+        assertThat(next(HOUR_MILLIS)).isInstanceOf(OperationAction.Wait.class);
         shard.dead.clear();
-        assertThat(next(10 * HOUR_MILLIS)).isInstanceOf(DriverAct.Undo.class);
+        assertThat(next(10 * HOUR_MILLIS)).isInstanceOf(OperationAction.Undo.class);
     }
 
     @Test
@@ -45,7 +45,7 @@ class LargeCopyTest {
 
         shard.lose(5);
 
-        assertThat(next(0)).isInstanceOfSatisfying(DriverAct.Undo.class, undo -> {
+        assertThat(next(0)).isInstanceOfSatisfying(OperationAction.Undo.class, undo -> {
             assertThat(undo.goal()).isEqualTo(UndoGoal.RETRY);
             assertThat(undo.cause()).isEqualTo("The replica at s5 was lost before it was a voter.");
         });
@@ -61,10 +61,10 @@ class LargeCopyTest {
         }
         shard.isStagedSilent = true;
 
-        assertThat(next(0)).isInstanceOf(DriverAct.Wait.class);
+        assertThat(next(0)).isInstanceOf(OperationAction.Wait.class);
         assertThat(next(DriverLimits.USUAL.stepMillis()))
                 .isInstanceOfSatisfying(
-                        DriverAct.Instruct.class,
+                        OperationAction.Instruct.class,
                         act -> assertThat(act.instruction()).isInstanceOf(ReplicaInstruction.EndStaging.class));
     }
 
@@ -77,17 +77,17 @@ class LargeCopyTest {
         }
     }
 
-    private void carryOut(DriverAct act) {
-        if (act instanceof DriverAct.Advance advance) {
+    private void carryOut(OperationAction act) {
+        if (act instanceof OperationAction.Advance advance) {
             log.apply(new AdvanceOperation(operation().number(), operation().changes(), advance.facts()));
-        } else if (act instanceof DriverAct.Instruct instruct) {
+        } else if (act instanceof OperationAction.Instruct instruct) {
             shard.obey(operation(), instruct);
         }
     }
 
-    private DriverAct next(long elapsedMillis) {
+    private OperationAction next(long elapsedMillis) {
         ManagedShard known = Objects.requireNonNull(log.state().shards().get(SHARD));
-        ShardBooks books = new ShardBooks(known.record().voters(), known.reservedEpoch(), Set.of());
+        CommittedShardState books = new CommittedShardState(known.record().voters(), known.reservedEpoch(), Set.of());
         return OperationDriver.next(operation(), books, shard.observe(), elapsedMillis, false, DriverLimits.USUAL);
     }
 

@@ -4,13 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.manager.state.AdvanceOperation;
-import io.ringkv.manager.state.CancelOperation;
-import io.ringkv.manager.state.ClusterCommand;
 import io.ringkv.manager.state.Clusters;
-import io.ringkv.manager.state.ConfirmCleaning;
 import io.ringkv.manager.state.ManagedShard;
-import io.ringkv.manager.state.UndoOperation;
+import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ConfirmDeletion;
+import io.ringkv.manager.state.command.UndoOperation;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -132,7 +132,7 @@ class OperationTranscriptsTest {
         private boolean isStruck;
         private int struckTurn;
         private @Nullable ShardObservation withheld;
-        private DriverAct.@Nullable Instruct late;
+        private OperationAction.@Nullable Instruct late;
         private @Nullable Operation lateOf;
         private @Nullable OperationStep instructed;
 
@@ -192,16 +192,16 @@ class OperationTranscriptsTest {
                 log.apply(new CancelOperation(operation.number()));
                 return;
             }
-            DriverAct act = OperationDriver.next(operation, books(), seen, elapsedMillis, false, LIMITS);
-            if (act instanceof DriverAct.Advance advance) {
+            OperationAction act = OperationDriver.next(operation, books(), seen, elapsedMillis, false, LIMITS);
+            if (act instanceof OperationAction.Advance advance) {
                 propose(new AdvanceOperation(operation.number(), operation.changes(), advance.facts()), operation);
-            } else if (act instanceof DriverAct.Undo undo) {
+            } else if (act instanceof OperationAction.Undo undo) {
                 note("undo to " + undo.goal());
                 propose(
                         new UndoOperation(
                                 operation.number(), operation.changes(), undo.goal(), undo.cause(), undo.epochSeen()),
                         operation);
-            } else if (act instanceof DriverAct.Instruct instruct) {
+            } else if (act instanceof OperationAction.Instruct instruct) {
                 instruct(operation, instruct);
             } else {
                 shard.goOn();
@@ -232,7 +232,7 @@ class OperationTranscriptsTest {
             }
         }
 
-        private void instruct(Operation operation, DriverAct.Instruct instruct) {
+        private void instruct(Operation operation, OperationAction.Instruct instruct) {
             boolean isHere = operation.step() == at && operation.attempt() == 1 && isConcerned(operation);
             note(describe(instruct));
             instructed = operation.step();
@@ -296,22 +296,22 @@ class OperationTranscriptsTest {
         }
 
         private void cleanUp() {
-            for (Cleaning cleaning : log.state().operations().cleanings()) {
+            for (PendingDeletion cleaning : log.state().operations().cleanings()) {
                 if (shard.clean(cleaning)) {
                     note("clean " + cleaning.server().value() + " by " + cleaning.epoch());
-                    log.apply(new ConfirmCleaning(SHARD, cleaning.server(), cleaning.epoch()));
+                    log.apply(new ConfirmDeletion(SHARD, cleaning.server(), cleaning.epoch()));
                 }
             }
         }
 
-        private ShardBooks books() {
+        private CommittedShardState books() {
             ManagedShard known = Objects.requireNonNull(log.state().shards().get(SHARD));
             Set<ServerId> cleaning = new TreeSet<>();
             log.state().operations().cleanings().forEach(wish -> cleaning.add(wish.server()));
-            return new ShardBooks(known.record().voters(), known.reservedEpoch(), cleaning);
+            return new CommittedShardState(known.record().voters(), known.reservedEpoch(), cleaning);
         }
 
-        private static String describe(DriverAct.Instruct act) {
+        private static String describe(OperationAction.Instruct act) {
             ReplicaInstruction instruction = act.instruction();
             String to = act.server().value() + " by " + act.epoch();
             if (instruction instanceof ReplicaInstruction.TransferLeader transfer) {

@@ -47,14 +47,14 @@ final class ScriptedShard {
     /** Its replica fails as soon as it votes. */
     long frail;
 
-    private final Map<Long, Holding> holdings = new TreeMap<>();
+    private final Map<Long, ReportedLedgerState> holdings = new TreeMap<>();
     private final Map<Long, Long> epochs = new TreeMap<>();
     private long configurationIndex = 10;
 
     ScriptedShard(List<Long> voters) {
         this.voters = voters;
         this.leader = voters.get(0);
-        voters.forEach(voter -> holdings.put(voter, Holding.MEMBER));
+        voters.forEach(voter -> holdings.put(voter, ReportedLedgerState.MEMBER));
     }
 
     /** What was begun goes on: whoever is caught up becomes a voter. */
@@ -63,7 +63,7 @@ final class ScriptedShard {
             List<Long> larger = new ArrayList<>(voters);
             larger.add(staged);
             change(larger);
-            holdings.put(staged, Holding.MEMBER);
+            holdings.put(staged, ReportedLedgerState.MEMBER);
             if (staged == frail) {
                 failed.add(staged);
             }
@@ -86,7 +86,7 @@ final class ScriptedShard {
 
     /** The server lives and the files of its replica are gone. */
     void lose(long server) {
-        holdings.put(server, Holding.LOST);
+        holdings.put(server, ReportedLedgerState.LOST);
     }
 
     private void change(List<Long> newVoters) {
@@ -95,7 +95,7 @@ final class ScriptedShard {
     }
 
     /** Does what it is told, or refuses. */
-    boolean obey(Operation operation, DriverAct.Instruct act) {
+    boolean obey(Operation operation, OperationAction.Instruct act) {
         long server = act.server().value();
         if (dead.contains(server)) {
             return false;
@@ -130,10 +130,10 @@ final class ScriptedShard {
     }
 
     private boolean prepare(long server, long epoch) {
-        if (epoch <= epochs.getOrDefault(server, 0L) || holdings.get(server) == Holding.MEMBER) {
+        if (epoch <= epochs.getOrDefault(server, 0L) || holdings.get(server) == ReportedLedgerState.MEMBER) {
             return false;
         }
-        holdings.put(server, Holding.PREPARED);
+        holdings.put(server, ReportedLedgerState.PREPARED);
         epochs.put(server, epoch);
         return true;
     }
@@ -173,12 +173,12 @@ final class ScriptedShard {
     }
 
     /** Whether the server has deleted its replica when told so. */
-    boolean clean(Cleaning cleaning) {
+    boolean clean(PendingDeletion cleaning) {
         long server = cleaning.server().value();
         if (dead.contains(server)) {
             return false;
         }
-        holdings.put(server, Holding.REMOVED);
+        holdings.put(server, ReportedLedgerState.REMOVED);
         epochs.put(server, cleaning.epoch());
         return true;
     }
@@ -186,20 +186,22 @@ final class ScriptedShard {
     /** Servers that hold a replica. */
     List<Long> holders() {
         return holdings.entrySet().stream()
-                .filter(entry -> entry.getValue() == Holding.MEMBER || entry.getValue() == Holding.PREPARED)
+                .filter(entry -> entry.getValue() == ReportedLedgerState.MEMBER
+                        || entry.getValue() == ReportedLedgerState.PREPARED)
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     ShardObservation observe() {
-        SortedMap<ServerId, ReplicaSighting> replicas = new TreeMap<>();
+        SortedMap<ServerId, ReplicaObservation> replicas = new TreeMap<>();
         for (long server = 1; server <= 9; server++) {
             boolean isHeard = !dead.contains(server);
-            Holding holding = holdings.getOrDefault(server, Holding.NOTHING);
-            boolean isOpen = isHeard && (holding == Holding.MEMBER || holding == Holding.PREPARED);
+            ReportedLedgerState holding = holdings.getOrDefault(server, ReportedLedgerState.NOTHING);
+            boolean isOpen =
+                    isHeard && (holding == ReportedLedgerState.MEMBER || holding == ReportedLedgerState.PREPARED);
             replicas.put(
                     new ServerId(server),
-                    new ReplicaSighting(
+                    new ReplicaObservation(
                             "s" + server,
                             isHeard,
                             gone.contains(server),
@@ -213,24 +215,24 @@ final class ScriptedShard {
     }
 
     private boolean isSilent(long server) {
-        return dead.contains(server) || holdings.get(server) == Holding.LOST;
+        return dead.contains(server) || holdings.get(server) == ReportedLedgerState.LOST;
     }
 
-    private @Nullable LeaderSighting observeLeader() {
+    private @Nullable LeaderObservation observeLeader() {
         if (dead.contains(leader)) {
             return null;
         }
-        SortedMap<ServerId, FollowerSighting> followers = new TreeMap<>();
+        SortedMap<ServerId, FollowerObservation> followers = new TreeMap<>();
         for (long voter : voters) {
             if (voter != leader) {
                 long silentMillis = cutOff.contains(voter) ? 700_000 : isSilent(voter) ? 5_000 : 50;
-                followers.put(new ServerId(voter), new FollowerSighting(silentMillis, 0));
+                followers.put(new ServerId(voter), new FollowerObservation(silentMillis, 0));
             }
         }
         if (isStagedSilent) {
-            followers.put(new ServerId(staged), new FollowerSighting(5_000, 0));
+            followers.put(new ServerId(staged), new FollowerObservation(5_000, 0));
         }
-        return new LeaderSighting(
+        return new LeaderObservation(
                 new ServerId(leader),
                 term,
                 new VoterConfiguration(voters.stream().map(ServerId::new).toList(), term, configurationIndex),

@@ -14,7 +14,8 @@ class SuccessorTest {
     private static final ServerId RESTARTED = new ServerId(3);
     private static final ServerId WELL = new ServerId(4);
     private static final long LONG_MILLIS = DriverLimits.USUAL.stepMillis() - 1;
-    private static final ShardBooks BOOKS = new ShardBooks(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
+    private static final CommittedShardState BOOKS =
+            new CommittedShardState(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
 
     private final ScriptedShard shard = new ScriptedShard(List.of(2L, 3L, 4L));
 
@@ -24,7 +25,7 @@ class SuccessorTest {
                 OperationKind.TRANSFER_LEADER, new ShardId(1), null, RESTARTED, "", Requester.POLICY);
         shard.replaying.add(RESTARTED.value());
 
-        assertThat(next(transfer, LONG_MILLIS)).isInstanceOf(DriverAct.Wait.class);
+        assertThat(next(transfer, LONG_MILLIS)).isInstanceOf(OperationAction.Wait.class);
 
         shard.replaying.clear();
         assertHandsOver(next(transfer, 0), RESTARTED);
@@ -39,13 +40,13 @@ class SuccessorTest {
         assertHandsOver(next(move, 0), WELL);
 
         shard.replaying.add(WELL.value());
-        assertThat(next(move, 0)).isInstanceOf(DriverAct.Wait.class);
-        assertThat(next(move, LONG_MILLIS)).as("if none has for long").isInstanceOf(DriverAct.Instruct.class);
+        assertThat(next(move, 0)).isInstanceOf(OperationAction.Wait.class);
+        assertThat(next(move, LONG_MILLIS)).as("if none has for long").isInstanceOf(OperationAction.Instruct.class);
     }
 
-    private DriverAct next(OperationOrder order, long elapsedMillis) {
+    private OperationAction next(OperationOrder order, long elapsedMillis) {
         return OperationDriver.next(
-                OperationCourse.begin(1, order, BOOKS),
+                StepTransitions.begin(1, order, BOOKS),
                 BOOKS,
                 shard.observe(),
                 elapsedMillis,
@@ -53,10 +54,10 @@ class SuccessorTest {
                 DriverLimits.USUAL);
     }
 
-    private static void assertHandsOver(DriverAct act, ServerId successor) {
+    private static void assertHandsOver(OperationAction act, ServerId successor) {
         assertThat(act)
                 .isInstanceOfSatisfying(
-                        DriverAct.Instruct.class,
+                        OperationAction.Instruct.class,
                         told -> assertThat(told.instruction())
                                 .isEqualTo(new ReplicaInstruction.TransferLeader(successor)));
     }

@@ -177,18 +177,18 @@ class VoterFitnessTest {
     private static String drive(OperationOrder order, ScriptedShard shard) {
         List<ServerId> voters =
                 new ArrayList<>(shard.voters.stream().map(ServerId::new).toList());
-        Operation operation = OperationCourse.begin(1, order, books(voters, shard.fenceEpoch));
+        Operation operation = StepTransitions.begin(1, order, books(voters, shard.fenceEpoch));
         String waitsFor = "";
         for (int turn = 0; turn < MOST_TURNS && !operation.status().isOver(); turn++) {
-            ShardBooks books = books(voters, Math.max(shard.fenceEpoch, operation.epoch()));
-            DriverAct act = OperationDriver.next(operation, books, shard.observe(), 0, false, DriverLimits.USUAL);
+            CommittedShardState books = books(voters, Math.max(shard.fenceEpoch, operation.epoch()));
+            OperationAction act = OperationDriver.next(operation, books, shard.observe(), 0, false, DriverLimits.USUAL);
             waitsFor = act.waitsFor();
-            if (act instanceof DriverAct.Instruct instruct) {
+            if (act instanceof OperationAction.Instruct instruct) {
                 shard.obey(operation, instruct);
-            } else if (act instanceof DriverAct.Undo undo) {
+            } else if (act instanceof OperationAction.Undo undo) {
                 return "to be undone: " + undo.goal();
-            } else if (act instanceof DriverAct.Advance advance) {
-                @Nullable Transition transition = OperationCourse.advance(operation, books, advance.facts());
+            } else if (act instanceof OperationAction.Advance advance) {
+                @Nullable Transition transition = StepTransitions.advance(operation, books, advance.facts());
                 operation = Objects.requireNonNull(transition).operation();
                 voters = transition.voters() == null ? voters : transition.voters();
             }
@@ -197,7 +197,7 @@ class VoterFitnessTest {
         return operation.status().isOver() ? operation.status().name() : waitsFor;
     }
 
-    private static ShardBooks books(List<ServerId> voters, long reservedEpoch) {
-        return new ShardBooks(voters, reservedEpoch, Set.of());
+    private static CommittedShardState books(List<ServerId> voters, long reservedEpoch) {
+        return new CommittedShardState(voters, reservedEpoch, Set.of());
     }
 }

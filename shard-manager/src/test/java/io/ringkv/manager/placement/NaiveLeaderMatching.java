@@ -1,6 +1,7 @@
 package io.ringkv.manager.placement;
 
 import io.ringkv.common.id.ServerId;
+import io.ringkv.manager.placement.initial.PlacedShard;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -9,7 +10,7 @@ import java.util.Map;
 import java.util.Set;
 
 /** Whether every shard can be led by one of its voters with so many leaders per server at most: plain augmenting paths. */
-final class NaiveLeaderMatching {
+public final class NaiveLeaderMatching {
 
     private final List<PlacedShard> shards;
     private final int mostPerServer;
@@ -20,7 +21,7 @@ final class NaiveLeaderMatching {
         this.mostPerServer = mostPerServer;
     }
 
-    static boolean isPossible(List<PlacedShard> shards, int mostPerServer) {
+    public static boolean isPossible(List<PlacedShard> shards, int mostPerServer) {
         NaiveLeaderMatching matching = new NaiveLeaderMatching(shards, mostPerServer);
         for (int shard = 0; shard < shards.size(); shard++) {
             if (!matching.place(shard, new HashSet<>())) {

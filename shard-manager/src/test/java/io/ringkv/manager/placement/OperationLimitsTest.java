@@ -1,9 +1,9 @@
 package io.ringkv.manager.placement;
 
-import static io.ringkv.manager.placement.PaperCluster.id;
-import static io.ringkv.manager.placement.PaperViews.shard;
-import static io.ringkv.manager.placement.PaperViews.view;
-import static io.ringkv.manager.placement.PaperViews.with;
+import static io.ringkv.manager.placement.SampleViews.shard;
+import static io.ringkv.manager.placement.SampleViews.view;
+import static io.ringkv.manager.placement.SampleViews.with;
+import static io.ringkv.manager.placement.SimulatedPlacement.id;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,14 +23,14 @@ class OperationLimitsTest {
 
     @Test
     void admitsSoManyPerServerAndLetsOthersPass() {
-        List<Proposal> proposals = List.of(move(1, 1, 5), move(2, 2, 5), move(3, 3, 5), move(4, 3, 6));
+        List<ShardChange> proposals = List.of(move(1, 1, 5), move(2, 2, 5), move(3, 3, 5), move(4, 3, 6));
 
         assertThat(admit(proposals, quiet())).containsExactly(1, 2, 4);
     }
 
     @Test
     void admitsSoManyPerCluster() {
-        List<Proposal> proposals = List.of(move(1, 1, 4), move(2, 2, 5), move(3, 3, 6), move(4, 1, 5));
+        List<ShardChange> proposals = List.of(move(1, 1, 4), move(2, 2, 5), move(3, 3, 6), move(4, 1, 5));
 
         assertThat(admit(proposals, quiet())).containsExactly(1, 2, 3);
     }
@@ -38,7 +38,8 @@ class OperationLimitsTest {
     @Test
     void admitsMoreWhereThereAreMoreServers() {
         OperationLimits growing = LIMITS.withCounts(2, 3, 1, 2);
-        List<Proposal> proposals = List.of(move(1, 1, 4), move(2, 2, 5), move(3, 3, 6), move(4, 1, 7), move(5, 2, 8));
+        List<ShardChange> proposals =
+                List.of(move(1, 1, 4), move(2, 2, 5), move(3, 3, 6), move(4, 1, 7), move(5, 2, 8));
         PlacementView nine = view(3, 9, quiet().shards().toArray(ShardView[]::new));
         PlacementView eight =
                 with(nine, 9, server -> server.withState(ServerState.DOWN).withHeard(false));
@@ -56,7 +57,8 @@ class OperationLimitsTest {
 
     @Test
     void admitsTransfersBesideChanges() {
-        List<Proposal> proposals = List.of(move(1, 1, 4), move(2, 2, 5), move(3, 3, 6), transfer(4, 2), transfer(5, 2));
+        List<ShardChange> proposals =
+                List.of(move(1, 1, 4), move(2, 2, 5), move(3, 3, 6), transfer(4, 2), transfer(5, 2));
 
         assertThat(admit(proposals, quiet())).containsExactly(1, 2, 3, 4);
     }
@@ -86,7 +88,7 @@ class OperationLimitsTest {
                 shard(1, 1, 2, 3).withOperation(new ShardOperation(OperationKind.REPLACE_REPLICA, id(1), id(5))),
                 shard(2, 1, 2, 3).withOperation(new ShardOperation(OperationKind.REPLACE_REPLICA, id(1), id(5))),
                 shard(3, 2, 3, 4));
-        List<Proposal> repair = List.of(proposal(3, OperationKind.REPLACE_REPLICA, id(2), id(5)));
+        List<ShardChange> repair = List.of(proposal(3, OperationKind.REPLACE_REPLICA, id(2), id(5)));
         assertThat(admit(repair, view)).isEmpty();
 
         PlacementView oneDead =
@@ -127,7 +129,7 @@ class OperationLimitsTest {
 
     @Test
     void doesNotCountDeadSources() {
-        List<Proposal> proposals = List.of(
+        List<ShardChange> proposals = List.of(
                 proposal(1, OperationKind.REPLACE_REPLICA, id(1), id(4)),
                 proposal(2, OperationKind.REPLACE_REPLICA, id(1), id(5)),
                 proposal(3, OperationKind.REPLACE_REPLICA, id(1), id(6)));
@@ -155,23 +157,23 @@ class OperationLimitsTest {
                 3, 6, shard(1, 1, 2, 3), shard(2, 1, 2, 3), shard(3, 1, 2, 3), shard(4, 1, 2, 3), shard(5, 1, 2, 3));
     }
 
-    private static List<Integer> admit(List<Proposal> proposals, PlacementView view) {
+    private static List<Integer> admit(List<ShardChange> proposals, PlacementView view) {
         return LIMITS.admit(proposals, view).stream()
                 .map(proposal -> proposal.shard().value())
                 .toList();
     }
 
-    private static Proposal move(int shard, int source, int target) {
+    private static ShardChange move(int shard, int source, int target) {
         return proposal(shard, OperationKind.MOVE_REPLICA, id(source), id(target));
     }
 
-    private static Proposal transfer(int shard, int target) {
+    private static ShardChange transfer(int shard, int target) {
         return proposal(shard, OperationKind.TRANSFER_LEADER, null, id(target));
     }
 
-    private static Proposal proposal(
+    private static ShardChange proposal(
             int shard, OperationKind kind, @Nullable ServerId source, @Nullable ServerId target) {
-        return new Proposal(
+        return new ShardChange(
                 new ShardId(shard),
                 new ShardOperation(kind, source, target),
                 PlacementRule.EVEN_REPLICAS,

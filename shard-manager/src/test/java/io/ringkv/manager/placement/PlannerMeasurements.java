@@ -2,6 +2,10 @@ package io.ringkv.manager.placement;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.manager.placement.plan.ChangeRules;
+import io.ringkv.manager.placement.plan.Plan;
+import io.ringkv.manager.placement.plan.PlanCost;
+import io.ringkv.manager.placement.plan.PlannedChange;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
@@ -102,7 +106,7 @@ final class PlannerMeasurements {
         Layout layout = new Layout(view);
         ServersByCount leaders = new ServersByCount();
         for (int server = 0; server < layout.servers(); server++) {
-            if (layout.standing(server) == ServerStanding.SERVING) {
+            if (layout.standing(server) == ServerEligibility.SERVING) {
                 leaders.add(server, layout.led(server));
             }
         }
@@ -137,15 +141,15 @@ final class PlannerMeasurements {
     private static PlacementView start() {
         List<ServerView> servers = new ArrayList<>();
         for (int number = 1; number <= SERVERS; number++) {
-            servers.add(PaperCluster.server(number, "z" + number % ZONES));
+            servers.add(SimulatedPlacement.server(number, "z" + number % ZONES));
         }
-        return PaperCluster.firstPlacement(servers, REPLICAS, SHARDS, () -> SHARD_BYTES);
+        return SimulatedPlacement.firstPlacement(servers, REPLICAS, SHARDS, () -> SHARD_BYTES);
     }
 
     private static List<ServerView> joining(int count, String zone) {
         List<ServerView> servers = new ArrayList<>();
         for (int i = 1; i <= count; i++) {
-            servers.add(PaperCluster.server(SERVERS + i, zone.isEmpty() ? "z" + i % ZONES : zone));
+            servers.add(SimulatedPlacement.server(SERVERS + i, zone.isEmpty() ? "z" + i % ZONES : zone));
         }
         return servers;
     }

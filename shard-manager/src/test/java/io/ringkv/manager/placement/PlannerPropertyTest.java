@@ -4,6 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.manager.placement.initial.PlacedShard;
+import io.ringkv.manager.placement.initial.ReplicaQuotas;
+import io.ringkv.manager.placement.plan.Plan;
+import io.ringkv.manager.placement.plan.PlannedChange;
+import io.ringkv.manager.placement.repair.Finding;
+import io.ringkv.manager.placement.repair.FindingKind;
+import io.ringkv.manager.placement.repair.PlacementChecker;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -27,7 +34,7 @@ class PlannerPropertyTest {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 1 + random.nextInt(14), 0);
             PlacementView start = withoutLoad(placed(random, servers, 5, 60));
-            PaperCluster cluster = new PaperCluster("seed " + seed, start, random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, start, random);
 
             cluster.join(ServerView.active(new ServerId(-1), "new", ""));
             cluster.settle();
@@ -51,7 +58,7 @@ class PlannerPropertyTest {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(10), 0);
             PlacementView start = withoutLoad(placed(random, servers, 3, 60));
-            PaperCluster cluster = new PaperCluster("seed " + seed, start, random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, start, random);
             ServerId leaving = servers.get(random.nextInt(servers.size())).server();
             int held = cluster.replicas().getOrDefault(leaving, 0);
             if (start.replicationFactor() == 3 && random.nextBoolean()) {
@@ -60,7 +67,7 @@ class PlannerPropertyTest {
                 cluster.drain(leaving);
             }
 
-            Plan plan = Plan.of(cluster.view(), new PlannedChange.Nothing(), PaperCluster.LIMITS);
+            Plan plan = Plan.of(cluster.view(), new PlannedChange.Nothing(), SimulatedPlacement.LIMITS);
             cluster.settle();
 
             // One more where no place for them makes all even.
@@ -80,12 +87,12 @@ class PlannerPropertyTest {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(10), 0);
             PlacementView start = withoutLoad(placed(random, servers, 4, 60));
-            PaperCluster cluster = new PaperCluster("seed " + seed, start, random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, start, random);
             int before = start.replicationFactor();
             int after = 1 + random.nextInt(Math.min(6, servers.size()));
             cluster.setReplicationFactor(after);
 
-            Plan plan = Plan.of(cluster.view(), new PlannedChange.Nothing(), PaperCluster.LIMITS);
+            Plan plan = Plan.of(cluster.view(), new PlannedChange.Nothing(), SimulatedPlacement.LIMITS);
             cluster.settle();
 
             // More where those that stay cannot be even, whichever go.
@@ -103,7 +110,7 @@ class PlannerPropertyTest {
     void comesToRestWithEverythingMendedAndEven() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
-            PaperCluster cluster = new PaperCluster("seed " + seed, randomView(random), random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             for (int change = 0; change < 3; change++) {
                 upset(cluster, random, change);
             }
@@ -119,7 +126,7 @@ class PlannerPropertyTest {
     void keepsItsConstraintsWhileServersComeAndGo() {
         for (long seed = 0; seed < SEEDED_CLUSTERS / 2; seed++) {
             Random random = new Random(seed);
-            PaperCluster cluster = new PaperCluster("seed " + seed, randomView(random), random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             for (int step = 0; step < 30; step++) {
                 if (random.nextInt(6) == 0) {
                     upset(cluster, random, step);
@@ -139,7 +146,7 @@ class PlannerPropertyTest {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(8), 2 + random.nextInt(4));
-            PaperCluster cluster = new PaperCluster("seed " + seed, placed(random, servers, 4, 40), random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, placed(random, servers, 4, 40), random);
 
             cluster.killZone("z1");
             cluster.settle();
@@ -161,7 +168,7 @@ class PlannerPropertyTest {
     void neverFillsADisk() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
-            PaperCluster cluster = new PaperCluster("seed " + seed, randomView(random), random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             for (ServerView server : cluster.view().servers()) {
                 if (random.nextBoolean()) {
                     cluster.change(server.server(), seen -> seen.withDisk(random.nextInt(20_000), 40_000));
@@ -180,7 +187,7 @@ class PlannerPropertyTest {
     void plansTheSameWhateverTheOrderOfWhatItIsGiven() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
-            PaperCluster cluster = new PaperCluster("seed " + seed, randomView(random), random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             upset(cluster, random, 0);
             PlacementView view = cluster.view();
             List<ServerView> servers = new ArrayList<>(view.servers());
@@ -199,17 +206,17 @@ class PlannerPropertyTest {
     void leavesNothingToPlanWhenAPlanHasBeenCarriedOut() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
-            PaperCluster cluster = new PaperCluster("seed " + seed, randomView(random), random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
             upset(cluster, random, 0);
 
-            Plan plan = Plan.of(cluster.view(), new PlannedChange.Nothing(), PaperCluster.LIMITS);
+            Plan plan = Plan.of(cluster.view(), new PlannedChange.Nothing(), SimulatedPlacement.LIMITS);
 
             assertThat(Planner.propose(plan.result())).as("seed %d", seed).isEmpty();
         }
     }
 
     /** Something happens to the cluster. */
-    private static void upset(PaperCluster cluster, Random random, int number) {
+    private static void upset(SimulatedPlacement cluster, Random random, int number) {
         List<ServerView> servers = cluster.view().servers().stream()
                 .filter(server -> server.state() == ServerState.ACTIVE)
                 .toList();
@@ -232,7 +239,7 @@ class PlannerPropertyTest {
         }
     }
 
-    private static void checkMended(String context, PaperCluster cluster) {
+    private static void checkMended(String context, SimulatedPlacement cluster) {
         for (Finding finding : PlacementChecker.check(cluster.view())) {
             assertThat(finding.remedy()).as("%s: %s", context, finding).isNull();
         }
@@ -251,10 +258,10 @@ class PlannerPropertyTest {
     }
 
     /** If every server may give and take, the counts are those an even first placement would have. */
-    private static void checkEven(String context, PaperCluster cluster) {
+    private static void checkEven(String context, SimulatedPlacement cluster) {
         PlacementView view = cluster.view();
         List<ServerView> staying =
-                view.servers().stream().filter(PaperCluster::isStaying).toList();
+                view.servers().stream().filter(SimulatedPlacement::isStaying).toList();
         boolean isFree = staying.stream().allMatch(server -> server.isHeard() && !server.isInMaintenance())
                 && staying.size() >= view.replicationFactor()
                 && PlacementChecker.check(view).isEmpty();
@@ -308,7 +315,7 @@ class PlannerPropertyTest {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 2 + random.nextInt(11), random.nextInt(6));
             PlacementView view = scattered(placed(random, servers, 4, 40), random);
-            PaperCluster cluster = new PaperCluster("seed " + seed, view, random);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, view, random);
 
             cluster.settle();
 
@@ -319,7 +326,7 @@ class PlannerPropertyTest {
 
     /** The same shards on servers drawn at random, led by any of them; zones are kept apart in most cases. */
     private static PlacementView scattered(PlacementView view, Random random) {
-        int limit = new PaperCluster("", view, random).zoneLimit();
+        int limit = new SimulatedPlacement("", view, random).zoneLimit();
         List<ServerView> servers = new ArrayList<>(view.servers());
         List<ShardView> shards = new ArrayList<>();
         for (ShardView shard : view.shards()) {
@@ -347,7 +354,7 @@ class PlannerPropertyTest {
     private static PlacementView placed(Random random, List<ServerView> servers, int mostReplicas, int mostShards) {
         int replicationFactor = 1 + random.nextInt(Math.min(mostReplicas, servers.size()));
         boolean isUneven = random.nextBoolean();
-        PlacementView view = PaperCluster.firstPlacement(
+        PlacementView view = SimulatedPlacement.firstPlacement(
                 servers,
                 replicationFactor,
                 1 + random.nextInt(mostShards),

@@ -9,11 +9,11 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardRecord;
-import io.ringkv.manager.operation.Cleaning;
+import io.ringkv.manager.membership.roster.ManagerChange;
+import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.Operations;
-import io.ringkv.manager.roster.ManagerChange;
-import io.ringkv.manager.roster.ManagerRoster;
+import io.ringkv.manager.operation.PendingDeletion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +99,7 @@ public final class ClusterInvariants {
         for (Operation operation : operations.running().values()) {
             checkEpochs(context, before, after, operation);
         }
-        for (Cleaning cleaning : operations.cleanings()) {
+        for (PendingDeletion cleaning : operations.cleanings()) {
             ManagedShard shard = Objects.requireNonNull(after.shards().get(cleaning.shard()));
             assertThat(shard.record().voters())
                     .as("%s: no voter is to be deleted: %s", context, cleaning)

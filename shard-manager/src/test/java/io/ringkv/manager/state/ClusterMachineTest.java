@@ -13,6 +13,11 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.PlaceShards;
+import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.SettleLeaders;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Nested;
@@ -22,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterMachineTest {
 
-    private static final Founding FOUNDING = founding(3, 6, 3);
+    private static final BootstrapRecord FOUNDING = founding(3, 6, 3);
 
     private final Clusters.Log log = new Clusters.Log();
 
@@ -44,7 +49,7 @@ class ClusterMachineTest {
         @Test
         void refusesAnotherClusterInTheSameLog() {
             log.apply(new CreateCluster(FOUNDING));
-            Founding other = new Founding(
+            BootstrapRecord other = new BootstrapRecord(
                     new ClusterId(new UUID(1, 1)), FOUNDING.managerGroup(), FOUNDING.managers(), FOUNDING.settings());
 
             assertRefused(log.apply(new CreateCluster(other)), ErrorCode.ALREADY_BOOTSTRAPPED);
@@ -74,7 +79,7 @@ class ClusterMachineTest {
 
         @Test
         void refusesAnEvenNumberOfManagers() {
-            assertThatThrownBy(() -> new Founding(
+            assertThatThrownBy(() -> new BootstrapRecord(
                             FOUNDING.cluster(),
                             FOUNDING.managerGroup(),
                             FOUNDING.managers().subList(0, 2),

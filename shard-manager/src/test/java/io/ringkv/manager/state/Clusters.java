@@ -16,6 +16,12 @@ import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.VoterConfiguration;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.PlaceShards;
+import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.StartOperation;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -43,8 +49,8 @@ public final class Clusters {
                 "manager" + number + ":3");
     }
 
-    public static Founding founding(int expectedServers, int shards, int replicationFactor) {
-        return new Founding(
+    public static BootstrapRecord founding(int expectedServers, int shards, int replicationFactor) {
+        return new BootstrapRecord(
                 CLUSTER,
                 new GroupId(new UUID(8, 8)),
                 List.of(manager(1), manager(2), manager(3)),
@@ -145,7 +151,7 @@ public final class Clusters {
         }
 
         /** Creates the cluster and brings its servers to ACTIVE. */
-        public Log withActiveServers(Founding founding) {
+        public Log withActiveServers(BootstrapRecord founding) {
             apply(new CreateCluster(founding));
             for (int number = 1; number <= founding.settings().expectedServers(); number++) {
                 apply(register(number));
@@ -155,7 +161,7 @@ public final class Clusters {
         }
 
         /** The same, and places its shards. */
-        public Log placed(Founding founding) {
+        public Log placed(BootstrapRecord founding) {
             withActiveServers(founding);
             apply(place(founding.settings()));
             return this;

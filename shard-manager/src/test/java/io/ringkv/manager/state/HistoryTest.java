@@ -6,6 +6,8 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.log.StateSnapshot;
+import io.ringkv.manager.state.command.MaintainServer;
+import io.ringkv.manager.state.command.MarkServer;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;

@@ -2,13 +2,21 @@ package io.ringkv.manager.state;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.manager.operation.Cleaning;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
+import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.operation.VoterConfiguration;
+import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ConfirmDeletion;
+import io.ringkv.manager.state.command.OrderDeletion;
+import io.ringkv.manager.state.command.PauseOperations;
+import io.ringkv.manager.state.command.StartOperation;
+import io.ringkv.manager.state.command.UndoOperation;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -99,21 +107,21 @@ final class OperationCommandGenerator {
         return voters.isEmpty() ? null : new VoterConfiguration(voters, 1, random.nextInt(1_000));
     }
 
-    private OrderCleaning orderCleaning(ClusterState state) {
+    private OrderDeletion orderCleaning(ClusterState state) {
         ShardId shard = shard(state);
         List<ServerId> voters =
                 Objects.requireNonNull(state.shards().get(shard)).record().voters();
-        return new OrderCleaning(
+        return new OrderDeletion(
                 shard, server(), new VoterConfiguration(voters, 1, 7), random.nextInt(20), random.nextInt(4) == 0);
     }
 
     private ClusterCommand confirm(ClusterState state) {
-        List<Cleaning> cleanings = state.operations().cleanings();
+        List<PendingDeletion> cleanings = state.operations().cleanings();
         if (cleanings.isEmpty()) {
             return new PauseOperations(false);
         }
-        Cleaning cleaning = cleanings.get(random.nextInt(cleanings.size()));
-        return new ConfirmCleaning(
+        PendingDeletion cleaning = cleanings.get(random.nextInt(cleanings.size()));
+        return new ConfirmDeletion(
                 cleaning.shard(), cleaning.server(), cleaning.epoch() - (random.nextInt(8) == 0 ? 1 : 0));
     }
 

@@ -6,13 +6,23 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
-import io.ringkv.manager.operation.Cleaning;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationStatus;
 import io.ringkv.manager.operation.OperationStep;
+import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.operation.VoterConfiguration;
+import io.ringkv.manager.state.command.AdvanceOperation;
+import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ConfirmDeletion;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.OrderDeletion;
+import io.ringkv.manager.state.command.PauseOperations;
+import io.ringkv.manager.state.command.UndoOperation;
+import io.ringkv.manager.state.event.DeletionOrdered;
+import io.ringkv.manager.state.event.ReplicasChanged;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -247,19 +257,20 @@ class OperationCommandsTest {
     @Test
     void ordersTheDeletionOfAReplicaOnlyWhereNobodyNeedsIt() {
         VoterConfiguration present = Clusters.configuration(5, 2, 3, 4);
-        assertThat(refusalOf(new OrderCleaning(SHARD, Clusters.server(2), present, 0, false)))
+        assertThat(refusalOf(new OrderDeletion(SHARD, Clusters.server(2), present, 0, false)))
                 .isEqualTo(ErrorCode.CONDITION_FAILED);
         assertThat(refusalOf(
-                        new OrderCleaning(SHARD, Clusters.server(5), Clusters.configuration(5, 2, 3, 4, 1), 0, false)))
+                        new OrderDeletion(SHARD, Clusters.server(5), Clusters.configuration(5, 2, 3, 4, 1), 0, false)))
                 .isEqualTo(ErrorCode.CONDITION_FAILED);
 
-        log.apply(new OrderCleaning(SHARD, Clusters.server(5), present, 7, false));
+        log.apply(new OrderDeletion(SHARD, Clusters.server(5), present, 7, false));
 
-        Cleaning cleaning = Objects.requireNonNull(log.state().operations().cleaning(SHARD, Clusters.server(5)));
+        PendingDeletion cleaning =
+                Objects.requireNonNull(log.state().operations().cleaning(SHARD, Clusters.server(5)));
         assertThat(cleaning.epoch()).isEqualTo(8);
-        log.apply(new ConfirmCleaning(SHARD, Clusters.server(5), 7));
+        log.apply(new ConfirmDeletion(SHARD, Clusters.server(5), 7));
         assertThat(log.state().operations().cleanings()).hasSize(1);
-        log.apply(new ConfirmCleaning(SHARD, Clusters.server(5), 8));
+        log.apply(new ConfirmDeletion(SHARD, Clusters.server(5), 8));
         assertThat(log.state().operations().cleanings()).isEmpty();
     }
 
@@ -302,8 +313,9 @@ class OperationCommandsTest {
     }
 
     private void confirmCleaning(int server) {
-        Cleaning cleaning = Objects.requireNonNull(log.state().operations().cleaning(SHARD, Clusters.server(server)));
-        log.apply(new ConfirmCleaning(SHARD, cleaning.server(), cleaning.epoch()));
+        PendingDeletion cleaning =
+                Objects.requireNonNull(log.state().operations().cleaning(SHARD, Clusters.server(server)));
+        log.apply(new ConfirmDeletion(SHARD, cleaning.server(), cleaning.epoch()));
     }
 
     /** Advances as if every step worked and nothing unexpected showed. */
@@ -336,7 +348,7 @@ class OperationCommandsTest {
             for (RecordedEvent recorded : advance(expectedFacts()).events()) {
                 if (recorded.event() instanceof ReplicasChanged replicas) {
                     changed += " " + numbers(replicas.voters()) + " by " + replicas.replicaEpoch();
-                } else if (recorded.event() instanceof CleaningOrdered ordered) {
+                } else if (recorded.event() instanceof DeletionOrdered ordered) {
                     changed += " clean " + ordered.cleaning().server().value() + " by "
                             + ordered.cleaning().epoch();
                 }

@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.manager.roster.ChangePhase;
-import io.ringkv.manager.roster.ManagerChange;
-import io.ringkv.manager.roster.ManagerRoster;
+import io.ringkv.manager.membership.roster.ChangePhase;
+import io.ringkv.manager.membership.roster.ManagerChange;
+import io.ringkv.manager.membership.roster.ManagerRoster;
+import io.ringkv.manager.state.command.AdvanceManagerChange;
+import io.ringkv.manager.state.command.ForgetStandby;
+import io.ringkv.manager.state.command.RegisterStandby;
+import io.ringkv.manager.state.command.StartManagerChange;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 

@@ -6,6 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.CountMaintenance;
+import io.ringkv.manager.state.command.DrainServer;
+import io.ringkv.manager.state.command.EndMaintenance;
+import io.ringkv.manager.state.command.MaintainServer;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.RemoveServer;
+import io.ringkv.manager.state.command.SetReplicationFactor;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
@@ -204,7 +213,7 @@ class ServerLifeTest {
 
     @Test
     void firstPlacementFollowsTheFactorThatWasSetMeanwhile() {
-        Founding founding = Clusters.founding(3, 3, 3);
+        BootstrapRecord founding = Clusters.founding(3, 3, 3);
         log.withActiveServers(founding);
         assertChanged(new SetReplicationFactor(1));
 

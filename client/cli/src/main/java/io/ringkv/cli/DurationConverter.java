@@ -1,0 +1,19 @@
+package io.ringkv.cli;
+
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.DurationText;
+import java.time.Duration;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Reads durations in the way configuration writes them: {@code 500ms}, {@code 5s}, {@code 2m}. */
+final class DurationConverter implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+        try {
+            return DurationText.parse(text);
+        } catch (RingKvException | IllegalArgumentException e) {
+            throw new TypeConversionException(String.valueOf(e.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,184 @@
+package io.ringkv.cli.bench;
+
+import io.ringkv.cli.ClientCommand;
+import io.ringkv.cli.Console;
+import io.ringkv.cli.LastList;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
+import io.ringkv.common.error.RingKvException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code bench}. */
+@Command(
+        name = "bench",
+        description = {
+            "Measure a running cluster: N callers in this process, each with one operation at a time.",
+            "Writes keys that begin with bench/. The servers should be warm: the first minute of a Java process is slow.",
+            "With --during it measures what a change of the cluster does to the load."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv bench --callers 1,64,256 --warm-up 60s",
+            "  ringkv bench --workload get --style async --dir .ringkv/7400 -o json",
+            "  ringkv bench --workload put,mix --during \"server drain s4 --wait\"",
+        })
+public final class BenchCommand extends ClientCommand {
+    private static final int MOST_CALLERS = 4096;
+    private static final Duration LONGEST = Duration.ofHours(1);
+
+    @Option(
+            names = "--workload",
+            split = ",",
+            preprocessor = LastList.class,
+            paramLabel = "W",
+            description = "${COMPLETION-CANDIDATES}; several with commas. Default: put,get,mix.")
+    private List<Workload> workloads = List.of(Workload.values());
+
+    @Option(
+            names = "--callers",
+            split = ",",
+            preprocessor = LastList.class,
+            paramLabel = "N",
+            description = "Operations under way at a time; several numbers with commas. Default: 64.")
+    private List<Integer> callers = List.of(64);
+
+    @Option(
+            names = "--style",
+            paramLabel = "STYLE",
+            description =
+                    "How callers wait for answers: ${COMPLETION-CANDIDATES}. blocking: a thread each, as most programs do;"
+                            + " async: a callback each. Default: blocking.")
+    private CallerStyle style = CallerStyle.BLOCKING;
+
+    @Option(names = "--time", paramLabel = "TIME", description = "Length of each measurement. Default: 10s.")
+    private Duration time = Duration.ofSeconds(10);
+
+    @Option(names = "--warm-up", paramLabel = "TIME", description = "Load before each measurement. Default: 5s.")
+    private Duration warmUp = Duration.ofSeconds(5);
+
+    @Option(
+            names = "--keys",
+            paramLabel = "N",
+            defaultValue = "100000",
+            description = "Different keys. Default: 100000.")
+    private int keys = 100_000;
+
+    @Option(names = "--key-bytes", paramLabel = "N", defaultValue = "16", description = "Default: 16.")
+    private int keyBytes = 16;
+
+    @Option(names = "--value-bytes", paramLabel = "N", defaultValue = "128", description = "Default: 128.")
+    private int valueBytes = 128;
+
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "Directory of the cluster (scripts/cluster), to measure the CPU time of its servers.")
+    private @Nullable Path directory;
+
+    @Option(
+            names = "--during",
+            paramLabel = "COMMANDS",
+            description =
+                    "Commands of ringkv, separated by semicolons, that run in this process under the load. Measured are the"
+                            + " time before them (--time), the time they take, so give --wait to those that know it, and"
+                            + " --time after. May be repeated: one after the other, for each workload.")
+    private List<String> during = List.of();
+
+    @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Of the random keys. Default: 1.")
+    private long seed = 1;
+
+    @Override
+    protected ClientOptions.Builder clientOptions() {
+        return super.clientOptions().oneShot(false);
+    }
+
+    @Override
+    protected int run(RingKvClient client, Console console) throws Exception {
+        check();
+        BenchData data = data();
+        ProcessCpu servers = directory == null ? ProcessCpu.none() : ProcessCpu.ofServersIn(directory);
+        console.say("loading " + keys + " keys");
+        DataLoad.run(client, data);
+        List<BenchResult> loads = new ArrayList<>();
+        List<ChangeResult> changes = new ArrayList<>();
+        for (Workload workload : workloads) {
+            for (int number : callers) {
+                console.say("measuring " + workload + " with " + number + " " + style + " callers");
+                try (ClosedLoop load = new ClosedLoop(client, data, workload, style, number, seed, servers)) {
+                    if (during.isEmpty()) {
+                        pause(warmUp);
+                        loads.add(load.measure(() -> pause(time)));
+                    }
+                    for (String commands : during) {
+                        int failed = change(new ClusterChange(commands, client, context()), load, changes, console);
+                        if (failed != 0) {
+                            return failed;
+                        }
+                    }
+                }
+            }
+        }
+        if (during.isEmpty()) {
+            BenchReport.ofLoads(loads, console);
+        } else {
+            BenchReport.ofChanges(changes, console);
+        }
+        boolean failures = loads.stream().anyMatch(load -> load.failures() > 0)
+                || changes.stream().anyMatch(change -> change.failures() > 0);
+        return failures ? ExitCode.UNHEALTHY.value() : 0;
+    }
+
+    /** Makes a change under load; returns its exit code, and adds what was measured when that is 0. */
+    private int change(ClusterChange change, ClosedLoop load, List<ChangeResult> results, Console console)
+            throws InterruptedException {
+        AtomicInteger exitCode = new AtomicInteger();
+        pause(warmUp);
+        BenchResult before = load.measure(() -> pause(time));
+        BenchResult meanwhile = load.measure(() -> exitCode.set(change.run()));
+        if (exitCode.get() == 0) {
+            ChangeResult result =
+                    new ChangeResult(change.toString(), before, meanwhile, load.measure(() -> pause(time)));
+            results.add(result);
+            console.say(BenchReport.line(result));
+        }
+        return exitCode.get();
+    }
+
+    private static void pause(Duration duration) throws InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(duration.toNanos());
+    }
+
+    private BenchData data() {
+        try {
+            return new BenchData(keys, keyBytes, valueBytes);
+        } catch (IllegalArgumentException e) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void check() {
+        for (int number : callers) {
+            if (number < 1 || number > MOST_CALLERS) {
+                throw new RingKvException(
+                        ErrorCode.INVALID_ARGUMENT, "--callers " + number + " is out of bounds: 1 to " + MOST_CALLERS);
+            }
+        }
+        for (Duration duration : List.of(time, warmUp)) {
+            if (duration.isNegative() || duration.compareTo(LONGEST) > 0) {
+                throw new RingKvException(
+                        ErrorCode.INVALID_ARGUMENT, "A measurement lasts at most 1h, not " + duration);
+            }
+        }
+    }
+}

@@ -1,0 +1,93 @@
+package io.ringkv.cli.bench;
+
+import io.ringkv.client.RingKvClient;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.SplittableRandom;
+
+/**
+ * N callers in one process; each sends its next operation when it has the answer to the last. Latencies are those of a
+ * closed loop: when the servers stall, fewer operations are sent, so the high percentiles tell less than they would at a
+ * fixed rate (coordinated omission).
+ *
+ * <p>The load goes on until it is closed; meanwhile any number of steps may be measured. Used by one thread.
+ */
+final class ClosedLoop implements AutoCloseable {
+    private final Workload workload;
+    private final CallerStyle style;
+    private final ProcessCpu servers;
+    private final Tally tally = new Tally();
+    private final List<Caller> callers = new ArrayList<>();
+    private volatile boolean stopped;
+
+    /** What goes on during a measurement. */
+    @FunctionalInterface
+    interface Step {
+        /** Returns when the measurement is to end. */
+        void run() throws InterruptedException;
+    }
+
+    /**
+     * Begins the load.
+     *
+     * @param number of callers
+     * @param servers whose CPU time is measured too
+     */
+    ClosedLoop(
+            RingKvClient client,
+            BenchData data,
+            Workload workload,
+            CallerStyle style,
+            int number,
+            long seed,
+            ProcessCpu servers) {
+        this.workload = workload;
+        this.style = style;
+        this.servers = servers;
+        SplittableRandom seeds = new SplittableRandom(seed);
+        for (int i = 0; i < number; i++) {
+            callers.add(new Caller(client, data, workload, tally, () -> stopped, seeds.split()));
+        }
+        callers.forEach(this::start);
+    }
+
+    private void start(Caller caller) {
+        if (style == CallerStyle.ASYNC) {
+            caller.runAsync();
+            return;
+        }
+        Thread thread = new Thread(caller::runBlocking, "bench");
+        thread.setDaemon(true);
+        thread.start();
+    }
+
+    /** What is answered while a step runs. Failures since the last measurement count too. */
+    BenchResult measure(Step step) throws InterruptedException {
+        OptionalDouble cpuBefore = servers.seconds();
+        Tally.Window unmeasured = tally.next();
+        long startedNanos = System.nanoTime();
+        step.run();
+        Tally.Window window = tally.next();
+        double seconds = (System.nanoTime() - startedNanos) / 1e9;
+        OptionalDouble cpuAfter = servers.seconds();
+        return new BenchResult(
+                workload,
+                style,
+                callers.size(),
+                seconds,
+                window.latencyNanos().getTotalCount(),
+                unmeasured.failureCount() + window.failureCount(),
+                window.latencyNanos(),
+                cpuBefore.isPresent() && cpuAfter.isPresent()
+                        ? OptionalDouble.of(cpuAfter.getAsDouble() - cpuBefore.getAsDouble())
+                        : OptionalDouble.empty());
+    }
+
+    /** Ends the load; throws if a caller met something that is no error of the store. */
+    @Override
+    public void close() {
+        stopped = true;
+        callers.forEach(caller -> caller.ended().join());
+    }
+}

@@ -1,0 +1,48 @@
+package io.ringkv.cli.bench;
+
+import io.ringkv.cli.CliContext;
+import io.ringkv.cli.Main;
+import io.ringkv.cli.Words;
+import io.ringkv.client.RingKvClient;
+import java.util.List;
+
+/**
+ * Commands of {@code ringkv} that run in the process that measures: a process of their own would take the time of a core
+ * from the servers that are measured. Used by one thread.
+ */
+final class ClusterChange {
+    private final String text;
+    private final List<List<String>> commands;
+    private final CommandScript script;
+
+    /**
+     * Prepares the commands.
+     *
+     * @param text one or more, separated by semicolons
+     * @param context of the command that measures; what they print goes to its standard error
+     */
+    ClusterChange(String text, RingKvClient client, CliContext context) {
+        this.text = text;
+        this.commands = Words.ofCommands(text);
+        CliContext talk = new CliContext(
+                context.in(),
+                context.err(),
+                context.err(),
+                context.environment(),
+                false,
+                false,
+                context.connector(),
+                false);
+        this.script = new CommandScript(Main.commandLine(talk.withClient(client)), problem -> {});
+    }
+
+    /** Runs the commands until one fails; returns its exit code, 0 if none did. */
+    int run() {
+        return script.run(commands);
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}

@@ -1,0 +1,50 @@
+package io.ringkv.cli.bench;
+
+import io.ringkv.client.PutResult;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.RingKvException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** Puts all keys of a bench once, many at a time, before anything is measured. */
+final class DataLoad {
+    private static final int MOST_IN_FLIGHT = 512;
+
+    /** Far below what a client takes. */
+    private static final int MOST_BYTES_IN_FLIGHT = 16 << 20;
+
+    private DataLoad() {}
+
+    /** How many puts of such data may be unanswered at a time. */
+    static int inFlight(BenchData data) {
+        int bytes = data.keyBytes() + data.valueBytes();
+        return Math.max(1, Math.min(MOST_IN_FLIGHT, MOST_BYTES_IN_FLIGHT / bytes));
+    }
+
+    /** Returns when all keys are acknowledged; throws what the first failure was. */
+    static void run(RingKvClient client, BenchData data) throws InterruptedException {
+        int inFlight = inFlight(data);
+        Semaphore permits = new Semaphore(inFlight);
+        AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+        for (int number = 0; number < data.keys() && failure.get() == null; number++) {
+            permits.acquire();
+            CompletableFuture<PutResult> unused = client.put(data.keyNumber(number), data.value(number))
+                    .whenComplete((result, thrown) -> {
+                        if (thrown != null) {
+                            failure.compareAndSet(null, thrown);
+                        }
+                        permits.release();
+                    });
+        }
+        permits.acquire(inFlight);
+        Throwable first = failure.get();
+        if (first instanceof RingKvException known) {
+            throw known;
+        }
+        if (first != null) {
+            throw new IllegalStateException("the keys could not be loaded", first);
+        }
+    }
+}

@@ -1,0 +1,232 @@
+package io.ringkv.cli.bench;
+
+import io.ringkv.cli.ClientCommand;
+import io.ringkv.cli.Console;
+import io.ringkv.cli.LastList;
+import io.ringkv.cli.output.Table;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.support.EventLoops;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code overload}. */
+@Command(
+        name = "overload",
+        description = {
+            "Ask a running cluster for far more than it can do, and see what becomes of it.",
+            "Finds the number of callers that saturates it, lets many times as many work, then that number again. Ends with exit"
+                    + " code 8 if servers end, if throughput falls below 80 %% of the best, or if callers hear anything but"
+                    + " \"come back later\". Writes keys that begin with bench/."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv overload --dir .ringkv/7400",
+            "  ringkv overload --workload get --callers 256,1024 --clients 64"
+        })
+public final class OverloadCommand extends ClientCommand {
+    private static final int MOST_CALLERS = 1 << 18;
+    private static final int FEWEST_SATURATING = 64;
+    private static final int MOST_SATURATING = 4_096;
+    private static final int STEP = 4;
+    private static final double LEAST_GAIN = 1.1;
+    private static final int MOST_CLIENTS = 1024;
+    private static final int MOST_KEYS = 100_000_000;
+    private static final int KEY_BYTES = 16;
+    private static final int VALUE_BYTES = 128;
+    private static final Duration LONGEST = Duration.ofHours(1);
+    private static final Duration LONGEST_USUAL = Duration.ofSeconds(20);
+
+    @Option(
+            names = "--workload",
+            paramLabel = "W",
+            description = "What callers do: ${COMPLETION-CANDIDATES}. Default: put.")
+    private Workload workload = Workload.PUT;
+
+    @Option(
+            names = "--callers",
+            split = ",",
+            preprocessor = LastList.class,
+            paramLabel = "N",
+            description =
+                    "Numbers among which the best is looked for. Default: 64, and four times as many each time, until"
+                            + " that gains less than a tenth; 4096 at most.")
+    private List<Integer> callers = List.of();
+
+    @Option(names = "--factor", paramLabel = "N", description = "How many times the best number. Default: 64.")
+    private int factor = 64;
+
+    @Option(
+            names = "--clients",
+            paramLabel = "N",
+            description =
+                    "Client instances the callers share, each with connections and sessions of its own. Default: 16.")
+    private int clients = 16;
+
+    @Option(names = "--keys", paramLabel = "N", description = "Different keys. Default: 100000.")
+    private int keys = 100_000;
+
+    @Option(
+            names = "--time",
+            paramLabel = "TIME",
+            description = "Length of the overload; all else is measured for 20s at most. Default: 60s.")
+    private Duration time = Duration.ofSeconds(60);
+
+    @Option(names = "--warm-up", paramLabel = "TIME", description = "Load before each measurement. Default: 10s.")
+    private Duration warmUp = Duration.ofSeconds(10);
+
+    @Option(
+            names = "--dir",
+            paramLabel = "DIR",
+            description = "Directory of the cluster (scripts/cluster), to watch memory and life of its servers.")
+    private @Nullable Path directory;
+
+    @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Of the random keys. Default: 1.")
+    private long seed = 1;
+
+    @Override
+    protected ClientOptions.Builder clientOptions() {
+        return super.clientOptions().oneShot(false);
+    }
+
+    @Override
+    protected int run(RingKvClient client, Console console) throws Exception {
+        check();
+        ServerMemory servers = new ServerMemory(
+                directory == null
+                        ? List.of()
+                        : ProcessCpu.ofServersIn(directory).pids());
+        BenchData data = new BenchData(keys, KEY_BYTES, VALUE_BYTES);
+        console.say("loading " + keys + " keys");
+        DataLoad.run(client, data);
+        List<AsyncCallers.Experience> usual = new ArrayList<>();
+        Overload overload;
+        try (Connections all = Connections.open(client, clients, this::anotherClient)) {
+            Duration shorter = time.compareTo(LONGEST_USUAL) < 0 ? time : LONGEST_USUAL;
+            for (int number : callers) {
+                usual.add(measure(all, data, number, shorter, console));
+            }
+            if (callers.isEmpty()) {
+                saturate(number -> measure(all, data, number, shorter, console), usual);
+            }
+            AsyncCallers.Experience peak =
+                    Collections.max(usual, Comparator.comparingDouble(AsyncCallers.Experience::operationsPerSecond));
+            AsyncCallers.Experience during = measure(all, data, peak.callers() * factor, time, console);
+            AsyncCallers.Experience after = measure(all, data, peak.callers(), shorter, console);
+            overload = new Overload(peak, during, after, servers.ended());
+        }
+        print(usual, overload, servers.residentBytesMax(), console);
+        return overload.problems().isEmpty() ? 0 : ExitCode.UNHEALTHY.value();
+    }
+
+    private interface Measurement {
+        AsyncCallers.Experience with(int callers) throws InterruptedException;
+    }
+
+    /** More callers each time, until they gain nothing. */
+    private void saturate(Measurement measurement, List<AsyncCallers.Experience> usual) throws InterruptedException {
+        double best = 0;
+        for (int number = FEWEST_SATURATING; number <= MOST_SATURATING; number *= STEP) {
+            AsyncCallers.Experience experience = measurement.with(number);
+            usual.add(experience);
+            if (experience.operationsPerSecond() < best * LEAST_GAIN) {
+                return;
+            }
+            best = experience.operationsPerSecond();
+        }
+    }
+
+    private AsyncCallers.Experience measure(
+            Connections connected, BenchData data, int number, Duration length, Console console)
+            throws InterruptedException {
+        console.say("measuring " + workload + " with " + number + " callers");
+        return new AsyncCallers(workload, data)
+                .run(connected.clients(), number, warmUp.toMillis(), length.toMillis(), seed);
+    }
+
+    private RingKvClient anotherClient(EventLoops loops) {
+        return context().connector().apply(clientOptions().eventLoops(loops).build());
+    }
+
+    private void check() {
+        checkNumber("--clients", clients, MOST_CLIENTS);
+        checkNumber("--keys", keys, MOST_KEYS);
+        if (callers.isEmpty()) {
+            checkNumber("--factor", factor, MOST_CALLERS / MOST_SATURATING);
+        }
+        for (int number : callers) {
+            checkNumber("--callers", number, MOST_CALLERS);
+            checkNumber("--factor", factor, MOST_CALLERS / number);
+        }
+        for (Duration duration : List.of(time, warmUp)) {
+            if (duration.isNegative() || duration.compareTo(LONGEST) > 0) {
+                throw new RingKvException(
+                        ErrorCode.INVALID_ARGUMENT, "A measurement lasts at most 1h, not " + duration);
+            }
+        }
+    }
+
+    private static void checkNumber(String option, int value, int most) {
+        if (value < 1 || value > most) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, option + " " + value + " is out of bounds: 1 to " + most + " here");
+        }
+    }
+
+    private void print(List<AsyncCallers.Experience> usual, Overload overload, long serverBytes, Console console) {
+        Map<String, AsyncCallers.Experience> rows = new LinkedHashMap<>();
+        usual.forEach(each -> rows.put("before, " + each.callers(), each));
+        rows.put("overload", overload.during());
+        rows.put("after", overload.after());
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put("workload", workload.toString());
+            document.put(
+                    "measurements",
+                    rows.values().stream().map(OverloadCommand::describe).toList());
+            document.put("serverBytesMax", serverBytes == 0 ? null : serverBytes);
+            document.put("problems", overload.problems());
+            console.document(document);
+            return;
+        }
+        Table table = new Table("PHASE", "CALLERS", "OPS/S", "P50 MS", "P99 MS", "FAILED");
+        rows.forEach((phase, each) -> table.row(
+                phase.replaceAll(",.*", ""),
+                each.callers(),
+                Math.round(each.operationsPerSecond()),
+                String.format(Locale.ROOT, "%.1f", each.percentileMillis(50)),
+                String.format(Locale.ROOT, "%.1f", each.percentileMillis(99)),
+                each.failures().isEmpty() ? "0" : each.failures().toString()));
+        console.table(table);
+        if (serverBytes > 0) {
+            console.say("largest server: " + (serverBytes >> 20) + " MiB resident at most");
+        }
+        overload.problems().forEach(problem -> console.say("problem: " + problem));
+    }
+
+    private static Map<String, @Nullable Object> describe(AsyncCallers.Experience experience) {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        object.put("callers", experience.callers());
+        object.put("operationsPerSecond", experience.operationsPerSecond());
+        object.put("p50Millis", experience.percentileMillis(50));
+        object.put("p99Millis", experience.percentileMillis(99));
+        Map<String, @Nullable Object> failures = new LinkedHashMap<>();
+        experience.failures().forEach((code, count) -> failures.put(code.name(), count));
+        object.put("failures", failures);
+        return object;
+    }
+}

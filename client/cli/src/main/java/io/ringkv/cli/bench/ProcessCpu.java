@@ -1,0 +1,58 @@
+package io.ringkv.cli.bench;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalDouble;
+import java.util.stream.Stream;
+
+/**
+ * CPU time of the server processes of a cluster directory (see {@code scripts/cluster}), from the process files of Linux.
+ * Empty, and so without figures, elsewhere.
+ *
+ * @param pids process ids of the servers
+ */
+record ProcessCpu(List<Long> pids) {
+    /** Clock ticks per second in {@code /proc/PID/stat}: 100 on every Linux that Java runs on. */
+    private static final double TICKS_PER_SECOND = 100.0;
+
+    private static final int USER_TIME_FIELD = 11;
+    private static final int SYSTEM_TIME_FIELD = 12;
+
+    ProcessCpu {
+        pids = List.copyOf(pids);
+    }
+
+    /** Nothing to measure. */
+    static ProcessCpu none() {
+        return new ProcessCpu(List.of());
+    }
+
+    /** The running processes of servers (s1, s2, ..., or p1, p2, ... with several each) of a cluster directory. */
+    static ProcessCpu ofServersIn(Path directory) throws IOException {
+        List<Long> pids = new ArrayList<>();
+        try (Stream<Path> children = Files.list(directory)) {
+            children.filter(child -> String.valueOf(child.getFileName()).matches("[sp]\\d+"))
+                    .sorted()
+                    .forEach(child -> MemberProcess.running(child).ifPresent(pids::add));
+        }
+        return new ProcessCpu(pids);
+    }
+
+    /** CPU seconds used so far by all processes together; empty without processes, or when one is gone. */
+    OptionalDouble seconds() {
+        double sum = 0;
+        for (long pid : pids) {
+            try {
+                String[] fields = MemberProcess.statOf(pid);
+                sum += (Long.parseLong(fields[USER_TIME_FIELD]) + Long.parseLong(fields[SYSTEM_TIME_FIELD]))
+                        / TICKS_PER_SECOND;
+            } catch (IOException gone) {
+                return OptionalDouble.empty();
+            }
+        }
+        return pids.isEmpty() ? OptionalDouble.empty() : OptionalDouble.of(sum);
+    }
+}

@@ -1,0 +1,73 @@
+package io.ringkv.cli.doctor;
+
+import io.ringkv.cli.output.Sizes;
+import java.util.List;
+
+/** Looks for what is wrong with a machine that is to run a server. Pure. */
+final class MachineChecks {
+    private static final long SYNC_WARNING_MICROS = 10_000;
+    private static final long SYNC_FAILURE_MICROS = 100_000;
+    private static final long SYNC_WORST_MICROS = 500_000;
+    private static final long OPEN_FILES_LEAST = 4_096;
+    private static final int DISK_WARNING_PERCENT = 80;
+    private static final int PERCENT = 100;
+
+    private MachineChecks() {}
+
+    static List<DoctorFinding> of(MachineFacts facts) {
+        return List.of(sync(facts), openFiles(facts.openFiles()), disk(facts), java(facts));
+    }
+
+    private static DoctorFinding sync(MachineFacts facts) {
+        String evidence = "forcing 4 KiB takes " + facts.syncMedianMicros() + " us (median), " + facts.syncWorstMicros()
+                + " us at most";
+        String impact =
+                "Every write waits for this, on a majority of its replicas; long pauses cost leaders their lead.";
+        if (facts.syncMedianMicros() > SYNC_FAILURE_MICROS) {
+            return DoctorFinding.failure(
+                    "fsync", evidence, impact, "Use a directory on a local SSD: ringkv server --data DIRECTORY.");
+        }
+        return facts.syncMedianMicros() > SYNC_WARNING_MICROS || facts.syncWorstMicros() > SYNC_WORST_MICROS
+                ? DoctorFinding.warning(
+                        "fsync",
+                        evidence,
+                        impact,
+                        "Use a directory on a local SSD that nobody else keeps busy: ringkv server --data DIRECTORY.")
+                : DoctorFinding.ok("fsync", evidence);
+    }
+
+    private static DoctorFinding openFiles(OpenFileLimit limit) {
+        if (limit.files() == 0) {
+            return DoctorFinding.ok("open files", "the limit is not known");
+        }
+        String whose = limit.pid() == 0 ? "what is started from this shell" : "process " + limit.pid();
+        String evidence = whose + " may have " + (limit.files() == Long.MAX_VALUE ? "any number of" : limit.files())
+                + " files open";
+        return limit.files() < OPEN_FILES_LEAST
+                ? DoctorFinding.warning(
+                        "open files",
+                        evidence,
+                        "A server needs some files per replica, and one per connection.",
+                        "ulimit -n 65536, or LimitNOFILE of the service; then start it anew.")
+                : DoctorFinding.ok("open files", evidence);
+    }
+
+    private static DoctorFinding disk(MachineFacts facts) {
+        if (facts.totalBytes() <= 0) {
+            return DoctorFinding.ok("disk space", "not known");
+        }
+        long used = PERCENT - facts.freeBytes() * PERCENT / facts.totalBytes();
+        String evidence = used + " % used, " + Sizes.bytes(facts.freeBytes()) + " free";
+        return used >= DISK_WARNING_PERCENT
+                ? DoctorFinding.warning(
+                        "disk space",
+                        evidence,
+                        "A server here is given no replicas, and may soon refuse writes.",
+                        "Make room, or use another disk: ringkv server --data DIRECTORY.")
+                : DoctorFinding.ok("disk space", evidence);
+    }
+
+    private static DoctorFinding java(MachineFacts facts) {
+        return DoctorFinding.ok("java", "version " + facts.javaVersion());
+    }
+}

@@ -1,0 +1,329 @@
+package io.ringkv.cli.doctor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.cli.CommandRun;
+import io.ringkv.cli.MemoryClient;
+import io.ringkv.cli.status.ClusterView;
+import io.ringkv.cli.status.ClusterViewTest;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.Disagreement;
+import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.ServerState;
+import io.ringkv.rpc.ServerSuspicion;
+import io.ringkv.rpc.Vitals;
+import io.ringkv.rpc.Witness;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+final class DoctorCommandTest {
+    private final MemoryClient client = new MemoryClient();
+
+    @Test
+    void findsNothingWrongWithAHealthyCluster() {
+        client.status = ClusterViewTest.healthy().build();
+
+        CommandRun run = CommandRun.of(client, "doctor");
+
+        assertThat(run.exitCode()).as(run.out()).isZero();
+        assertThat(run.out()).contains("replication", "ok").doesNotContain("WARNING", "FAILURE");
+    }
+
+    @Test
+    void saysWhatComesOfItAndWhatHelps() {
+        client.status = with(status -> status.getShardsBuilder(3).setLeader(0).setHealthyReplicas(1));
+
+        CommandRun run = CommandRun.of(client, "doctor");
+
+        assertThat(run.exitCode()).isEqualTo(8);
+        assertThat(run.out())
+                .contains("FAILURE", "no leader: shard 4", "Reads and writes of these shards fail")
+                .contains("no majority of healthy replicas: shard 4", "ringkv explain shard 4");
+    }
+
+    @Test
+    void saysThatNothingWorksBeforeTheShardsArePlaced() {
+        client.status = with(status -> status.setPlaced(false).clearShards());
+
+        CommandRun run = CommandRun.of(client, "doctor");
+
+        assertThat(run.exitCode()).isEqualTo(8);
+        assertThat(run.out()).contains("the shards are not placed");
+    }
+
+    /** While the factor rises from 1 to 3 each shard works with the replica it has. */
+    @Test
+    void countsMajoritiesOfTheVotersThereAre() {
+        client.status = with(status -> status.getShardsBuilderList().forEach(shard -> {
+            shard.setHealthyReplicas(1);
+            shard.getRecordBuilder().removeReplicas(2).removeReplicas(1);
+        }));
+
+        CommandRun run = CommandRun.of(client, "doctor");
+
+        assertThat(run.exitCode()).as(run.out()).isZero();
+        assertThat(run.out()).contains("6 of 6 shards have fewer than 3 healthy replicas");
+    }
+
+    @Test
+    void saysWhatHelpsWhereReplicasDifferWithoutAMajority() {
+        Disagreement disagreement = Disagreement.newBuilder()
+                .setShard(4)
+                .setIndex(2_048)
+                .addParties(Disagreement.Party.newBuilder().addServers(1))
+                .addParties(Disagreement.Party.newBuilder().addServers(2))
+                .build();
+        client.status = with(status -> {
+            status.addDisagreements(disagreement);
+            status.getShardsBuilder(3).setLeader(1);
+        });
+
+        CommandRun run = CommandRun.of(client, "doctor");
+
+        assertThat(run.exitCode()).isEqualTo(8);
+        assertThat(run.out())
+                .contains("shard 4 after entry 2048: s1 against s2")
+                .contains("ringkv server drain s2 --wait");
+
+        client.status = with(status -> {
+            status.addDisagreements(disagreement);
+            status.getServersBuilder(2).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN);
+        });
+        assertThat(CommandRun.of(client, "doctor").out())
+                .contains("Start s10 (ringkv server, or scripts/cluster start ID)");
+    }
+
+    static List<Arguments> ills() {
+        return List.of(
+                ill("managers", DoctorFinding.Severity.FAILURE, status -> status.setComplete(false)),
+                ill(
+                        "managers",
+                        DoctorFinding.Severity.WARNING,
+                        status ->
+                                status.addManagersBuilder().getManagerBuilder().setLabel("m2")),
+                ill(
+                        "replication",
+                        DoctorFinding.Severity.WARNING,
+                        status -> status.getShardsBuilder(0).setHealthyReplicas(2)),
+                ill(
+                        "replica failures",
+                        DoctorFinding.Severity.WARNING,
+                        status ->
+                                status.getShardsBuilder(0).getReplicasBuilder(1).setFailure("closed by itself")),
+                ill(
+                        "servers",
+                        DoctorFinding.Severity.FAILURE,
+                        status ->
+                                status.getServersBuilder(1).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN)),
+                ill(
+                        "servers",
+                        DoctorFinding.Severity.WARNING,
+                        status -> status.getServersBuilder(1).setHeartbeatAgeMillis(6_000)),
+                ill(
+                        "disks",
+                        DoctorFinding.Severity.WARNING,
+                        status ->
+                                status.getServersBuilder(0).setDiskFreeBytes(19).setDiskTotalBytes(100)),
+                ill(
+                        "disks",
+                        DoctorFinding.Severity.FAILURE,
+                        status -> status.getServersBuilder(0)
+                                .setReadOnly(true)
+                                .setDiskFreeBytes(9)
+                                .setDiskTotalBytes(100)),
+                ill(
+                        "disk trend",
+                        DoctorFinding.Severity.WARNING,
+                        status -> vitals(status).setDiskFullInSeconds(90_000)),
+                ill(
+                        "clocks",
+                        DoctorFinding.Severity.WARNING,
+                        status -> vitals(status).setClockAheadMillis(-1_500)),
+                ill(
+                        "memory",
+                        DoctorFinding.Severity.WARNING,
+                        status -> vitals(status).setHeapMaxBytes(100).setHeapLiveBytes(81)),
+                ill("versions", DoctorFinding.Severity.WARNING, status -> {
+                    status.getServersBuilder(0).setVersion("1.0");
+                    status.getServersBuilder(1).setVersion("1.1");
+                }),
+                ill("operations", DoctorFinding.Severity.WARNING, status -> status.setOperationsPaused(true)),
+                ill(
+                        "operations",
+                        DoctorFinding.Severity.WARNING,
+                        status -> status.addOperations(OperationStatus.newBuilder()
+                                .setNumber(7)
+                                .setAttempt(2)
+                                .setStatus("RUNNING"))),
+                ill("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(2)),
+                ill("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(1)),
+                ill(
+                        "balance",
+                        DoctorFinding.Severity.WARNING,
+                        status -> status.getServersBuilder(0).setReplicas(9)));
+    }
+
+    private static Vitals.Builder vitals(ClusterStatus.Builder status) {
+        return status.getServersBuilder(0).getVitalsBuilder();
+    }
+
+    private static Arguments ill(
+            String check, DoctorFinding.Severity severity, Consumer<ClusterStatus.Builder> change) {
+        return Arguments.of(check, severity, with(change));
+    }
+
+    @ParameterizedTest
+    @MethodSource("ills")
+    void findsEachIll(String check, DoctorFinding.Severity severity, ClusterStatus status) {
+        List<DoctorFinding> found = ClusterChecks.of(new ClusterView(status), List.of(), Map.of());
+
+        assertThat(found)
+                .filteredOn(complaint -> complaint.check().equals(check))
+                .singleElement()
+                .satisfies(complaint -> {
+                    assertThat(complaint.severity()).isEqualTo(severity);
+                    assertThat(complaint.evidence()).isNotEmpty();
+                    assertThat(complaint.impact()).isNotEmpty();
+                    assertThat(complaint.help()).as("a command").containsPattern("ringkv [a-z]+|chronyc");
+                });
+    }
+
+    /** The fear: a manager of another version does not understand the log of the others. */
+    @Test
+    void seesAManagerOfAnotherVersion() {
+        ClusterStatus status =
+                with(healthy -> healthy.getServersBuilderList().forEach(server -> server.setVersion("1.0")));
+
+        List<DoctorFinding> found = ClusterChecks.of(
+                new ClusterView(status), List.of(), Map.of("m1", manager("1.1", 50), "m2", manager("1.0", 50)));
+
+        assertThat(found)
+                .filteredOn(complaint -> complaint.check().equals("versions"))
+                .singleElement()
+                .satisfies(complaint -> {
+                    assertThat(complaint.severity()).isEqualTo(DoctorFinding.Severity.WARNING);
+                    assertThat(complaint.evidence()).contains("1.1 on m1");
+                });
+    }
+
+    private static ProcessIdentity manager(String version, int diskFreePercent) {
+        return ProcessIdentity.newBuilder()
+                .setVersion(version)
+                .setDiskFreeBytes(diskFreePercent)
+                .setDiskTotalBytes(100)
+                .build();
+    }
+
+    /** The fear: the disks of the managers fill up unseen, and they end one after the other. */
+    @ParameterizedTest
+    @CsvSource({"21,OK", "20,WARNING", "6,WARNING", "5,FAILURE"})
+    void looksAtTheDisksOfManagers(int freePercent, DoctorFinding.Severity severity) {
+        List<DoctorFinding> found = ClusterChecks.of(
+                new ClusterView(ClusterViewTest.healthy().build()),
+                List.of(),
+                Map.of("m1", manager("1.0", 90), "m2", manager("1.0", freePercent)));
+
+        assertThat(found)
+                .filteredOn(complaint -> complaint.check().equals("manager disks"))
+                .singleElement()
+                .satisfies(complaint -> {
+                    assertThat(complaint.severity()).isEqualTo(severity);
+                    assertThat(complaint.evidence().contains("m2 " + (100 - freePercent) + " %"))
+                            .isEqualTo(severity != DoctorFinding.Severity.OK);
+                });
+    }
+
+    @Test
+    void namesLinksThatGoOneWay() {
+        ServerSuspicion accused = ServerSuspicion.newBuilder()
+                .setServer("s2")
+                .addAccusers(Witness.newBuilder().setServer("s1"))
+                .setVerdict("Server s2 is heard, and s1 says that it is silent.")
+                .build();
+
+        List<DoctorFinding> found =
+                ClusterChecks.of(new ClusterView(ClusterViewTest.healthy().build()), List.of(accused), Map.of());
+
+        assertThat(found).anySatisfy(complaint -> {
+            assertThat(complaint.check()).isEqualTo("links");
+            assertThat(complaint.evidence()).contains("s1 says that it is silent");
+        });
+    }
+
+    @Test
+    void measuresTheMachineAndLeavesNothingBehind(@TempDir Path directory) throws Exception {
+        client.status = ClusterViewTest.healthy().build();
+
+        CommandRun run = CommandRun.of(client, "doctor", "--machine", directory.toString(), "-o", "json");
+
+        assertThat(run.out()).contains("\"fsync\"", "forcing 4 KiB takes", "\"open files\"", "\"disk space\"");
+        try (var files = Files.list(directory)) {
+            assertThat(files).isEmpty();
+        }
+    }
+
+    /** A service has a limit of its own, whatever that of the shell is that asks. */
+    @Test
+    void takesTheLimitOfOpenFilesFromAServerThatRunsThere(@TempDir Path root) throws Exception {
+        Path processes = root.resolve("proc");
+        writeLimit(processes.resolve("self"), 1_024);
+        writeLimit(processes.resolve("4711"), 65_536);
+        Path data = Files.createDirectories(root.resolve("data/s1"));
+        assertThat(OpenFileLimit.find(root.resolve("data"), processes)).isEqualTo(new OpenFileLimit(0, 1_024));
+
+        Files.writeString(data.resolve("run.json"), "{\"pid\":4711,\"server\":\"s1\"}\n");
+
+        assertThat(OpenFileLimit.find(data, processes)).isEqualTo(new OpenFileLimit(4_711, 65_536));
+        assertThat(OpenFileLimit.find(root.resolve("data"), processes)).isEqualTo(new OpenFileLimit(4_711, 65_536));
+    }
+
+    private static void writeLimit(Path process, int files) throws IOException {
+        Files.writeString(
+                Files.createDirectories(process).resolve("limits"),
+                "Limit            Soft Limit  Hard Limit  Units\nMax open files   " + files + "  70000  files\n");
+    }
+
+    @Test
+    void refusesAMachineDirectoryThatDoesNotExist() {
+        client.status = ClusterViewTest.healthy().build();
+
+        CommandRun run = CommandRun.of(client, "doctor", "--machine", "no/such/directory");
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("no/such/directory");
+    }
+
+    @Test
+    void judgesAMachineByWhatWasMeasured() {
+        MachineFacts good = new MachineFacts(200, 5_000, 60, 100, new OpenFileLimit(0, 65_536), 17);
+        assertThat(MachineChecks.of(good)).allMatch(check -> check.severity() == DoctorFinding.Severity.OK);
+
+        MachineFacts bad = new MachineFacts(200_000, 600_000, 10, 100, new OpenFileLimit(7, 1_024), 17);
+        assertThat(MachineChecks.of(bad))
+                .extracting(DoctorFinding::severity)
+                .containsExactly(
+                        DoctorFinding.Severity.FAILURE,
+                        DoctorFinding.Severity.WARNING,
+                        DoctorFinding.Severity.WARNING,
+                        DoctorFinding.Severity.OK);
+        MachineFacts slow = new MachineFacts(20_000, 30_000, 60, 100, new OpenFileLimit(0, 65_536), 17);
+        assertThat(MachineChecks.of(slow).get(0).severity()).isEqualTo(DoctorFinding.Severity.WARNING);
+    }
+
+    private static ClusterStatus with(Consumer<ClusterStatus.Builder> change) {
+        ClusterStatus.Builder status = ClusterViewTest.healthy();
+        change.accept(status);
+        return status.build();
+    }
+}

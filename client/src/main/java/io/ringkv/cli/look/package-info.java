@@ -1,2 +1,0 @@
-/** Commands that show the cluster. */
-package io.ringkv.cli.look;

@@ -1,5 +1,0 @@
-/** Changes of files and directories that survive a loss of power. */
-@NullMarked
-package io.ringkv.common.file;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,39 @@
+package io.ringkv.app;
+
+import io.ringkv.cli.CommandGroup;
+import io.ringkv.cli.CommandProvider;
+import io.ringkv.cli.bench.BenchCommand;
+import io.ringkv.cli.bench.OverloadCommand;
+import io.ringkv.lab.command.LabCheckCommand;
+import io.ringkv.lab.command.LabListCommand;
+import io.ringkv.lab.command.LabReplayCommand;
+import io.ringkv.lab.command.LabReportCommand;
+import io.ringkv.lab.command.LabRunCommand;
+import io.ringkv.lab.command.LabSabotagesCommand;
+import io.ringkv.lab.command.LabShrinkCommand;
+import java.util.List;
+
+/** Adds the commands that start a process, the benchmarks and the lab to the command line. */
+public final class AppCommands implements CommandProvider {
+    @Override
+    public List<Object> commands() {
+        return List.of(
+                ProcessCommand.withSettingFlags(new ServerCommand()),
+                ProcessCommand.withSettingFlags(new ManagerCommand()),
+                new DevCommand(),
+                new BenchCommand(),
+                new OverloadCommand(),
+                ProcessCommand.withSettingFlags(new ServersCommand()),
+                CommandGroup.of(
+                        "lab",
+                        "Prove that the store keeps its promises.",
+                        new LabRunCommand(),
+                        new LabReplayCommand(),
+                        new LabReportCommand(),
+                        new LabListCommand(),
+                        new LabShrinkCommand(),
+                        new LabCheckCommand(),
+                        new LabSabotagesCommand(),
+                        ProcessCommand.withSettingFlags(new LabServerCommand())));
+    }
+}

@@ -1,0 +1,96 @@
+package io.ringkv.process.rpc;
+
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.StatusRuntimeException;
+import io.netty.channel.EventLoopGroup;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.Future;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.FailureStatus;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Ends calls whose request does not arrive whole within a time. gRPC keeps the beginning of a message until its end has come, for as long
+ * as that takes: some thousand of them would fill the memory. For methods that take one request. Thread-safe.
+ */
+public final class ArrivalLimit implements ServerInterceptor {
+    private final EventLoopGroup loops;
+    private final long millisMax;
+
+    /**
+     * Looks after services.
+     *
+     * @param loops where the listener lives
+     */
+    public ArrivalLimit(EventLoopGroup loops, long millisMax) {
+        this.loops = loops;
+        this.millisMax = millisMax;
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+        ServerCall.Listener<Q> listener = next.startCall(call, headers);
+        Wait wait = new Wait(call);
+        // Nearly every request is here by the end of this turn of the loop, and costs no timer.
+        EventExecutor loop = EventLoops.running(loops);
+        loop.execute(() -> wait.begin(loop));
+        return new SimpleForwardingServerCallListener<>(listener) {
+            @Override
+            public void onHalfClose() {
+                wait.end();
+                super.onHalfClose();
+            }
+
+            @Override
+            public void onCancel() {
+                wait.end();
+                super.onCancel();
+            }
+
+            @Override
+            public void onComplete() {
+                wait.end();
+                super.onComplete();
+            }
+        };
+    }
+
+    /** For the rest of one request. On the call's own loop, as a call is for one thread at a time. */
+    private final class Wait {
+        private final ServerCall<?, ?> call;
+        private boolean isOver;
+        private @Nullable Future<?> timer;
+
+        Wait(ServerCall<?, ?> call) {
+            this.call = call;
+        }
+
+        void begin(EventExecutor loop) {
+            if (!isOver) {
+                timer = loop.schedule(() -> ArrivalLimit.this.end(call), millisMax, TimeUnit.MILLISECONDS);
+            }
+        }
+
+        void end() {
+            isOver = true;
+            if (timer != null) {
+                timer.cancel(false);
+            }
+        }
+    }
+
+    private void end(ServerCall<?, ?> call) {
+        StatusRuntimeException status = FailureStatus.toStatus(new RingKvException(
+                ErrorCode.CONNECTION_LOST, "The request did not arrive within " + millisMax + " ms"));
+        Metadata trailers = status.getTrailers();
+        call.close(status.getStatus(), trailers == null ? new Metadata() : trailers);
+    }
+}

@@ -1,0 +1,51 @@
+package io.ringkv.process.rpc;
+
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+
+/**
+ * How much of a message of one call is here before all of it is: gRPC keeps the beginning until the end has come, for as long
+ * as that takes, and tells nobody. Read by any thread, written by the transport's.
+ */
+public final class ArrivingMessage extends ServerStreamTracer {
+    private static final Context.Key<ArrivingMessage> KEY = Context.key("ringkv-arriving-message");
+
+    public static final Factory FACTORY = new Factory() {
+        @Override
+        public ServerStreamTracer newServerStreamTracer(String fullMethodName, Metadata headers) {
+            return new ArrivingMessage();
+        }
+    };
+
+    private volatile long bytes;
+
+    private ArrivingMessage() {}
+
+    /** That of the call which is being started on this thread; one that stays empty if its listener does not count. */
+    public static ArrivingMessage ofThisCall() {
+        ArrivingMessage present = KEY.get();
+        return present == null ? new ArrivingMessage() : present;
+    }
+
+    /** Bytes of a message that has begun to arrive and is not complete; 0 when there is none. */
+    public long bytes() {
+        return bytes;
+    }
+
+    @Override
+    public Context filterContext(Context context) {
+        return context.withValue(KEY, this);
+    }
+
+    @Override
+    @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
+    public void inboundWireSize(long more) {
+        bytes += more;
+    }
+
+    @Override
+    public void inboundMessageRead(int number, long wireSize, long uncompressedSize) {
+        bytes = 0;
+    }
+}

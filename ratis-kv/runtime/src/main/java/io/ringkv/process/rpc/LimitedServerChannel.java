@@ -1,0 +1,46 @@
+package io.ringkv.process.rpc;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A listening socket with a limit of connections: one more is closed as soon as it is there, before it has cost anything.
+ * What is not accepted at all would wait in the system's queue, where its owner cannot tell it from a server that hangs.
+ */
+public final class LimitedServerChannel extends NioServerSocketChannel {
+    private static final Logger LOG = LoggerFactory.getLogger(LimitedServerChannel.class);
+    private static final int REFUSED_PER_LINE = 1_000;
+
+    private final AtomicInteger refused = new AtomicInteger();
+    private final int connectionsMax;
+    private final AtomicInteger connections = new AtomicInteger();
+
+    public LimitedServerChannel(int connectionsMax) {
+        this.connectionsMax = connectionsMax;
+    }
+
+    @Override
+    protected int doReadMessages(List<Object> accepted) throws Exception {
+        int before = accepted.size();
+        int result = super.doReadMessages(accepted);
+        for (int i = accepted.size() - 1; i >= before; i--) {
+            Channel connection = (Channel) accepted.get(i);
+            if (connections.incrementAndGet() > connectionsMax) {
+                connections.decrementAndGet();
+                accepted.remove(i);
+                if (refused.getAndIncrement() % REFUSED_PER_LINE == 0) {
+                    LOG.warn("event=too-many-connections limit={} port={}", connectionsMax, localAddress());
+                }
+                connection.unsafe().closeForcibly();
+            } else {
+                ChannelFuture unused = connection.closeFuture().addListener(closed -> connections.decrementAndGet());
+            }
+        }
+        return result;
+    }
+}

@@ -1,0 +1,91 @@
+package io.ringkv.raft;
+
+import io.ringkv.common.time.Deadline;
+import io.ringkv.common.time.NanoClock;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands leaderships to others, as before a process stops: each to the follower that has most of the log, and to the next if that one
+ * does not take it, as while it replays its log. Thread-safe.
+ */
+public final class LeadershipHandover {
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
+
+    private static final long LEAST_PATIENCE_MILLIS = 1_000;
+
+    private final NanoClock clock;
+
+    /** A follower that has been silent for longer is not asked: it may be dead. */
+    private final long mostSilentMillis;
+
+    /**
+     * Makes one for the divisions of a node.
+     *
+     * @param clock measures the time that a handover may take
+     * @param electionTimeoutMillis the longest: idle followers are silent for up to half of that
+     */
+    public LeadershipHandover(NanoClock clock, long electionTimeoutMillis) {
+        this.mostSilentMillis = Math.max(LEAST_PATIENCE_MILLIS, electionTimeoutMillis);
+        this.clock = clock;
+    }
+
+    /** Hands away those of them that lead, all at the same time; returns when that is done or the time is over. Waits. */
+    public void run(List<RaftDivision> divisions, long timeoutMillis) {
+        Deadline deadline = Deadline.afterMillis(clock, timeoutMillis);
+        List<CompletableFuture<Void>> transfers = new ArrayList<>();
+        for (RaftDivision division : divisions) {
+            if (division.state().leader()) {
+                List<Long> candidates =
+                        candidates(division.followers(), division.state().voters());
+                if (!candidates.isEmpty()) {
+                    transfers.add(transfer(division, candidates, deadline));
+                }
+            }
+        }
+        try {
+            CompletableFuture.allOf(transfers.toArray(CompletableFuture[]::new))
+                    .get(deadline.remainingMillis(clock), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.info("event=handover-incomplete why=\"{}\"", e.toString());
+        }
+    }
+
+    /** Whom to ask, best first: voters who answered lately, and have most of the log; of equals the one heard last. */
+    List<Long> candidates(List<FollowerProgress> followers, Set<Long> voters) {
+        return followers.stream()
+                .filter(follower -> voters.contains(follower.id()))
+                .filter(follower -> follower.silentMillis() <= mostSilentMillis)
+                .sorted(Comparator.comparingLong(FollowerProgress::matchIndex)
+                        .reversed()
+                        .thenComparingLong(FollowerProgress::silentMillis)
+                        .thenComparingLong(FollowerProgress::id))
+                .map(FollowerProgress::id)
+                .toList();
+    }
+
+    /** Asks the candidates, of whom there is at least one, in turn until the division leads no more. Never fails. */
+    public CompletableFuture<Void> transfer(RaftDivision division, List<Long> candidates, Deadline deadline) {
+        // Half of what is left for the first, so that the second has a chance too.
+        long share = Math.max(1, deadline.remainingMillis(clock) / candidates.size());
+        return division.transferLeadership(candidates.get(0), share).exceptionallyCompose(failure -> {
+            LOG.info("event=handover-failed group={} why=\"{}\"", division.group(), failure.getMessage());
+            boolean another = candidates.size() > 1
+                    && !deadline.isExpired(clock)
+                    && division.state().leader();
+            return another
+                    ? transfer(division, candidates.subList(1, candidates.size()), deadline)
+                    : CompletableFuture.completedFuture(null);
+        });
+    }
+}

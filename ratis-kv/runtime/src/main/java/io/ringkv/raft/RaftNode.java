@@ -1,0 +1,394 @@
+package io.ringkv.raft;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.snapshot.TransferRate;
+import io.ringkv.raft.storage.AckStateFile;
+import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.raft.storage.RaftMetaFile;
+import io.ringkv.raft.workaround.PacedGrpc;
+import io.ringkv.raft.workaround.RaftRpcInterceptor;
+import io.ringkv.raft.workaround.RaftWatchdog;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.protocol.GroupManagementRequest;
+import org.apache.ratis.protocol.RaftClientReply;
+import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.protocol.exceptions.GroupMismatchException;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.storage.RaftStorage;
+import org.apache.ratis.util.ExitUtils;
+import org.apache.ratis.util.JavaUtils;
+import org.apache.ratis.util.LifeCycle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one RaftServer of a process: starts it, opens and closes groups on it.
+ *
+ * <p>Groups are opened one by one after the server runs, never by Ratis' own scan: that would open whatever directory it
+ * finds, and one group that fails to open (a damaged log) would keep the whole server from starting (Ratis: {@code
+ * RaftServerProxy#startImpl} joins the starts of all). The scan happens when the server is built, in the storage directory
+ * of the properties ({@code RaftServerProxy#initGroups}); a group finds its directory when it is opened, in the storage
+ * directory of the same properties at that moment ({@code StorageImplUtils.Op}). So the server is built with a directory
+ * that does not exist and is given the real one before the first group.
+ *
+ * <p>Threading: all methods from any thread. {@link #division} does not wait; all others may and belong on a control
+ * thread. Ratis opens groups one after the other on one thread of its own.
+ */
+public final class RaftNode implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
+    private static final String NOTHING_HERE = "none-yet";
+
+    private final RaftServer server;
+    private final TransferRate rate;
+    private final RaftRpcInterceptor promises;
+    private final RaftSettingsView settings;
+    private final ClientId clientId = ClientId.randomId();
+    private final AtomicLong callIds = new AtomicLong();
+    private final ConcurrentHashMap<GroupId, RaftDivision> divisions = new ConcurrentHashMap<>();
+    private final RaftWatchdog watch;
+
+    private record RaftSettingsView(Path storageDirectory, int proposalByteLimit) {}
+
+    private RaftNode(RaftServer server, RatisSettings settings, TransferRate rate, RaftRpcInterceptor promises) {
+        this.server = server;
+        this.rate = rate;
+        this.promises = promises;
+        this.settings = new RaftSettingsView(settings.storageDirectory(), settings.proposalByteLimit());
+        this.watch = new RaftWatchdog(
+                RaftIds.member(server.getId()),
+                divisions.values(),
+                server.getServerRpc(),
+                settings.electionTimeoutMaxMillis(),
+                RaftWatchdog.DISK_PATIENCE_MILLIS);
+    }
+
+    /**
+     * Starts the server, without any group.
+     *
+     * @param id identity of this process among the members of its groups
+     * @param machines makes the state machine of a group each time it is opened
+     * @throws RingKvException with {@link ErrorCode#PORT_IN_USE} if another process listens on the port
+     * @throws IOException if Ratis does not start
+     */
+    public static RaftNode start(long id, RatisSettings settings, Function<GroupId, LogStateMachine> machines)
+            throws IOException {
+        takeExitFromRatis();
+        checkPortFree(settings.host(), settings.port());
+        RaftProperties properties = settings.toProperties();
+        properties.set(
+                RaftServerConfigKeys.STORAGE_DIR_KEY,
+                settings.storageDirectory().resolve(NOTHING_HERE).toString());
+        TransferRate rate = settings.newSnapshotRate();
+        RaftRpcInterceptor promises = new RaftRpcInterceptor(RaftIds.peer(id));
+        RaftServer server = RaftServer.newBuilder()
+                .setServerId(RaftIds.peer(id))
+                .setProperties(properties)
+                .setParameters(PacedGrpc.parameters(rate, promises))
+                .setOption(RaftStorage.StartupOption.RECOVER)
+                .setStateMachineRegistry(group -> {
+                    LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));
+                    machine.notesIn(promises.file(group), settings.storageDirectory());
+                    return machine;
+                })
+                .build();
+        try {
+            server.start();
+        } catch (ExitUtils.ExitException e) {
+            server.close();
+            throw portInUse(settings.host(), settings.port(), e);
+        } catch (IOException | RuntimeException e) {
+            server.close();
+            throw e;
+        }
+        properties.set(
+                RaftServerConfigKeys.STORAGE_DIR_KEY,
+                settings.storageDirectory().toString());
+        return new RaftNode(server, settings, rate, promises);
+    }
+
+    /**
+     * Ratis ends the process when it cannot bind its port (Ratis: {@code GrpcServicesImpl#startImpl}, {@code ExitUtils}),
+     * and as a side effect of loading that class makes every uncaught exception of any thread do the same. Ending the
+     * process is ours to decide.
+     */
+    private static synchronized void takeExitFromRatis() {
+        Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
+        ExitUtils.disableSystemExit();
+        ExitUtils.setTerminateOnUncaughtException(false);
+        Thread.setDefaultUncaughtExceptionHandler(before);
+    }
+
+    /** Asks first, because Ratis reports a port in use only after it has started everything else. */
+    private static void checkPortFree(String host, int port) {
+        if (port == 0) {
+            return;
+        }
+        try (ServerSocket socket = new ServerSocket()) {
+            socket.bind(new InetSocketAddress(host, port));
+        } catch (IOException e) {
+            throw portInUse(host, port, e);
+        }
+    }
+
+    private static RingKvException portInUse(String host, int port, Throwable cause) {
+        return new RingKvException(
+                ErrorCode.PORT_IN_USE, "The Raft port " + host + ":" + port + " cannot be listened on.", cause);
+    }
+
+    /** The port the server listens on. */
+    public int port() {
+        return server.getServerRpc().getInetSocketAddress().getPort();
+    }
+
+    /** Whether the server runs; false for ever once it has been closed, by us or by Ratis itself. */
+    public boolean isRunning() {
+        return server.getLifeCycleState() == LifeCycle.State.RUNNING;
+    }
+
+    /** Bytes of snapshots that were sent so far, to all others together. */
+    public long snapshotBytesSent() {
+        return rate.sentBytes();
+    }
+
+    /** Where the group keeps its log and snapshots. */
+    public Path directoryOf(GroupId group) {
+        return settings.storageDirectory().resolve(group.toString());
+    }
+
+    /**
+     * The open division of a group, or null. A reference that is kept while the group is closed and opened again only ever
+     * says "not running".
+     */
+    public @Nullable RaftDivision division(GroupId group) {
+        return divisions.get(group);
+    }
+
+    /**
+     * Opens a group whose directory exists; its voters are those it knows from there. Without a directory Ratis would make an
+     * empty one with term 0 and no voters, which must be asked for by a term floor (see {@link RaftMetaFile}).
+     *
+     * @return completes when it is open and, if it knows its voters, taking part; fails if the directory is missing or
+     *     damaged. A group that is open already fails with {@code AlreadyExistsException}
+     */
+    public CompletableFuture<RaftDivision> open(GroupId group) {
+        return open(group, -1);
+    }
+
+    /**
+     * The same for a member that joins and may have been one before.
+     *
+     * @param absentAt where a committed configuration lies that does not name it: by an earlier one it does not vote
+     */
+    public CompletableFuture<RaftDivision> open(GroupId group, long absentAt) {
+        RaftGroup ratisGroup;
+        try {
+            GroupDirectory directory = GroupDirectory.of(settings.storageDirectory(), group);
+            if (!promises.keeps(RaftIds.group(group))) {
+                directory.configurationCopy().mend();
+                directory.log().force();
+                keepPromises(directory, group);
+            }
+            ratisGroup = RaftGroup.valueOf(RaftIds.group(group), RaftIds.peers(directory.firstVoters()));
+        } catch (IOException e) {
+            return CompletableFuture.failedFuture(e);
+        }
+        // Format = false: Ratis makes the directory if there is none, and never clears one.
+        GroupManagementRequest request =
+                GroupManagementRequest.newAdd(clientId, server.getId(), callIds.incrementAndGet(), ratisGroup, false);
+        return outcome(() -> server.groupManagementAsync(request))
+                .whenComplete((done, failure) -> {
+                    if (failure != null && division(group) == null) {
+                        promises.release(ratisGroup.getGroupId());
+                    }
+                })
+                .thenApply(done -> {
+                    try {
+                        RaftDivision division = new RaftDivision(
+                                server,
+                                server.getDivision(ratisGroup.getGroupId()),
+                                group,
+                                clientId,
+                                callIds,
+                                settings.storageDirectory(),
+                                settings.proposalByteLimit(),
+                                absentAt);
+                        divisions.put(group, division);
+                        return division;
+                    } catch (IOException e) {
+                        throw new CompletionException(e);
+                    }
+                });
+    }
+
+    private void keepPromises(GroupDirectory directory, GroupId group) throws IOException {
+        if (!directory.keepsTermAndVote(id())) {
+            LOG.error("event=term-and-vote-damaged group={} term={}", group, directory.term());
+            directory.raiseTermAfterHostStop(id());
+        }
+        AckStateFile file = directory.keepPromises();
+        if (file != null) {
+            boolean isBeginning = !directory.firstVoters().isEmpty();
+            promises.keep(RaftIds.group(group), file, new Member(group), isBeginning);
+        }
+    }
+
+    private final class Member implements RaftRpcInterceptor.Member {
+        private final GroupId group;
+
+        Member(GroupId group) {
+            this.group = group;
+        }
+
+        @Override
+        public boolean isOpen() {
+            return division(group) != null;
+        }
+
+        @Override
+        public long end() {
+            RaftDivision division = division(group);
+            return division == null ? UNKNOWN : division.machine().logEnd();
+        }
+
+        @Override
+        public long committed() {
+            RaftDivision division = division(group);
+            return division == null
+                    ? UNKNOWN
+                    : Math.min(division.machine().trustedEnd(), division.state().commitIndex());
+        }
+
+        @Override
+        public long flushed() {
+            RaftDivision division = division(group);
+            if (division == null) {
+                return -1;
+            }
+            // In this order: when the first says that all is to be trusted, the flush index is that of the log after
+            // the cut.
+            long trusted = division.machine().trustedEnd();
+            return Math.min(trusted, division.ratis().getRaftLog().getFlushIndex());
+        }
+
+        @Override
+        public long term() {
+            RaftDivision division = division(group);
+            return division == null ? 0 : division.ratis().getInfo().getCurrentTerm();
+        }
+
+        @Override
+        public void hasForgotten(String how) {
+            RaftDivision division = division(group);
+            if (division != null) {
+                division.machine().onForgotten(how);
+            }
+        }
+
+        @Override
+        public void isNeededBy(RaftPeerId candidate) {
+            RaftDivision division = division(group);
+            if (division != null) {
+                division.candidacy().takePartUntold(candidate);
+            }
+        }
+
+        @Override
+        public void isLed() {
+            RaftDivision division = division(group);
+            if (division != null) {
+                division.candidacy().isTold();
+            }
+        }
+    }
+
+    /**
+     * Closes a group; its state machine is closed in good order when that is still possible. A group that is not open is as
+     * good as closed.
+     *
+     * <p>Waits for the division to close, on the calling thread (Ratis: {@code RaftServerImpl#groupRemove}), for ever if it
+     * is deadlocked.
+     *
+     * @param deleteDirectory also deletes log and snapshots
+     */
+    public CompletableFuture<Void> close(GroupId group, boolean deleteDirectory) {
+        divisions.remove(group);
+        return outcome(() -> server.groupManagementAsync(GroupManagementRequest.newRemove(
+                        clientId,
+                        server.getId(),
+                        callIds.incrementAndGet(),
+                        RaftIds.group(group),
+                        deleteDirectory,
+                        false)))
+                .whenComplete((done, failure) -> promises.release(RaftIds.group(group)))
+                .exceptionallyCompose(
+                        failure -> JavaUtils.unwrapCompletionException(failure) instanceof GroupMismatchException
+                                ? CompletableFuture.completedFuture(null)
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    /** Closes all groups in good order and stops the server. Waits for that. */
+    @Override
+    public void close() {
+        watch.close();
+        try {
+            server.close();
+        } catch (IOException e) {
+            throw new RingKvException(ErrorCode.INTERNAL, "The Raft server did not stop in good order.", e);
+        }
+        divisions.clear();
+        promises.releaseAll();
+    }
+
+    /** A request to Ratis. */
+    @FunctionalInterface
+    public interface Request {
+        CompletableFuture<RaftClientReply> send() throws IOException;
+    }
+
+    /**
+     * Ratis reports failures in three ways: thrown, as an unsuccessful reply, or through the future. All of them fail the
+     * returned future.
+     */
+    public static CompletableFuture<Void> outcome(Request request) {
+        CompletableFuture<Void> outcome = new CompletableFuture<>();
+        CompletableFuture<RaftClientReply> reply;
+        try {
+            reply = request.send();
+        } catch (IOException | RuntimeException e) {
+            outcome.completeExceptionally(JavaUtils.unwrapCompletionException(e));
+            return outcome;
+        }
+        CompletableFuture<RaftClientReply> unused = reply.whenComplete((answer, failure) -> {
+            if (failure != null) {
+                outcome.completeExceptionally(JavaUtils.unwrapCompletionException(failure));
+            } else if (!answer.isSuccess()) {
+                Throwable why = answer.getException();
+                outcome.completeExceptionally(why != null ? why : new IOException("refused without a reason"));
+            } else {
+                outcome.complete(null);
+            }
+        });
+        return outcome;
+    }
+
+    /** Identity of this process among the members of its groups. */
+    public long id() {
+        RaftPeerId peer = server.getId();
+        return RaftIds.member(peer);
+    }
+}

@@ -1,0 +1,79 @@
+package io.ringkv.raft.snapshot;
+
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Limits the memory that all logs of a process take together. Ratis keeps a record in memory for each entry of a log (Ratis:
+ * {@code LogSegment.Records}) until the entry is deleted, which takes two snapshots after it. Without a limit, large states,
+ * whose snapshots are rare, or very many groups would fill the heap.
+ *
+ * <p>Invariant: when more entries than the limit came after the last snapshots, at least one log is {@linkplain
+ * Share#isTooLong too long}; so the logs hold at most about twice the limit.
+ *
+ * <p>Thread-safe.
+ */
+public final class SnapshotPressure {
+    /** Counted in a running server. */
+    private static final int HEAP_BYTES_PER_ENTRY = 150;
+
+    /** Part of the heap for the entries since the last snapshots; those before take as much again at most. */
+    private static final double HEAP_SHARE = 1.0 / 16;
+
+    private static final SnapshotPressure PROCESS =
+            new SnapshotPressure((long) (Runtime.getRuntime().maxMemory() * HEAP_SHARE / HEAP_BYTES_PER_ENTRY));
+
+    private final long entriesMax;
+    private final AtomicLong entries = new AtomicLong();
+    private final AtomicInteger logs = new AtomicInteger();
+
+    /** @param entriesMax entries since the last snapshots, of all logs together, beyond which the longest are too long */
+    SnapshotPressure(long entriesMax) {
+        this.entriesMax = entriesMax;
+    }
+
+    /** That of this process, whose groups share a heap. */
+    public static SnapshotPressure ofProcess() {
+        return PROCESS;
+    }
+
+    /** The part of a log that begins now. */
+    Share join() {
+        logs.incrementAndGet();
+        return new Share();
+    }
+
+    /** The part of one log. Written by one thread at a time. */
+    final class Share implements AutoCloseable {
+        private volatile long own;
+        private volatile boolean closed;
+
+        /** There are so many entries since the last snapshot. */
+        void set(long since) {
+            if (!closed) {
+                entries.addAndGet(since - own);
+                own = since;
+            }
+        }
+
+        /**
+         * Whether all together are too long, and this one is no shorter than the others on average. Any thread.
+         *
+         * @param times how many times the limit is taken
+         */
+        boolean isTooLong(int times) {
+            long all = entries.get();
+            return !closed && all > times * entriesMax && own >= all / Math.max(1, logs.get());
+        }
+
+        /** The log is no longer open. */
+        @Override
+        public void close() {
+            if (!closed) {
+                set(0);
+                closed = true;
+                logs.decrementAndGet();
+            }
+        }
+    }
+}

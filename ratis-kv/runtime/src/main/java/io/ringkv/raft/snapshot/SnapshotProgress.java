@@ -1,0 +1,234 @@
+package io.ringkv.raft.snapshot;
+
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.file.DurableFiles;
+import io.ringkv.raft.RatisStateMachine;
+import java.io.IOException;
+import java.nio.file.Files;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps count of what happened since the last snapshot, and of what of the log is no longer needed.
+ *
+ * <p>Invariants: what {@link #purgeableIndex} says never falls while the machine is open, and a snapshot at or above it is on
+ * disk besides the newest one.
+ *
+ * <p>One thread at a time.
+ */
+public final class SnapshotProgress {
+    private static final Logger LOG = LoggerFactory.getLogger(SnapshotProgress.class);
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    /** How long to wait after a snapshot could not be written. The cause, such as a full disk, may go away. */
+    static final long AGAIN_MILLIS = 10_000;
+
+    /**
+     * While a snapshot is being sent the log may grow to this many times its normal limit. Two newer snapshots would delete the
+     * entries that the receiver needs next, and it would have to be sent a snapshot again.
+     */
+    private static final int TIMES_WHILE_SENDING = 2;
+
+    /** Snapshots that have failed for this long count as hopeless. */
+    static final long HOPELESS_MILLIS = 60_000;
+
+    /** The normal limit is 1/16 of the heap; four times that is a quarter. */
+    private static final int TIMES_WITHOUT_SNAPSHOT = 4;
+
+    private final SnapshotDirectory directory;
+    private final SnapshotSchedule schedule;
+    private final SnapshotPressure.Share share;
+    private final NanoClock clock;
+
+    private boolean requested;
+    private boolean underWay;
+    private long appliedIndex = -1;
+    private long bytesSince;
+    private long sinceNanos;
+    private long lastBytes;
+    private long newestIndex = -1;
+    private long purgeableIndex = -1;
+    private long returnedIndex = -1;
+    private boolean hasFailed;
+    private long failingSinceNanos;
+    private volatile boolean isHopeless;
+    private long failedNanos;
+
+    public SnapshotProgress(
+            SnapshotDirectory directory, SnapshotSchedule schedule, SnapshotPressure pressure, NanoClock clock) {
+        this.directory = directory;
+        this.schedule = schedule;
+        this.share = pressure.join();
+        this.clock = clock;
+        this.sinceNanos = clock.nanos();
+    }
+
+    /** Begins to count at the snapshot in use, with the state at this index. */
+    public void startOver(long index) {
+        SnapshotDirectory.Snapshot latest = directory.latest();
+        newestIndex = latest == null ? -1 : latest.position().index();
+        lastBytes = latest == null ? 0 : latest.file().toFile().length();
+        purgeableIndex = -1;
+        returnedIndex = -1;
+        appliedIndex = index;
+        bytesSince = 0;
+        sinceNanos = clock.nanos();
+        underWay = false;
+        requested = false;
+        share.set(entriesSince());
+    }
+
+    private long entriesSince() {
+        return appliedIndex - newestIndex;
+    }
+
+    public void applied(long index, int bytes) {
+        appliedIndex = index;
+        share.set(entriesSince());
+        bytesSince += bytes;
+    }
+
+    /**
+     * Whether a snapshot was asked for, or is under way.
+     *
+     * @param request asks for one, if the log since the last is long for a replica that is to be copied
+     */
+    public boolean isAwaited(boolean request) {
+        requested |=
+                request && !underWay && !isPostponed() && schedule.dueForCopy(entriesSince(), bytesSince, lastBytes);
+        return requested || underWay;
+    }
+
+    /** Whether the machine should begin a snapshot, or look after the one it began. */
+    private boolean wanted(boolean leads, boolean sends) {
+        if (underWay) {
+            return true;
+        }
+        if (isPostponed()) {
+            return false;
+        }
+        long entriesSince = entriesSince();
+        long ageMillis = (clock.nanos() - sinceNanos) / NANOS_PER_MILLI;
+        return entriesSince > 0
+                && (requested
+                        || hasFailed
+                        || share.isTooLong(sends ? TIMES_WHILE_SENDING : 1)
+                        || schedule.due(entriesSince, bytesSince, ageMillis, lastBytes, leads)
+                        || (!sends
+                                && schedule.dueForSmallState(entriesSince, bytesSince, ageMillis, lastBytes, leads)));
+    }
+
+    private boolean isPostponed() {
+        return hasFailed && clock.nanos() - failedNanos < AGAIN_MILLIS * NANOS_PER_MILLI;
+    }
+
+    /** The machine's part: begins a snapshot, or looks after the one under way. */
+    @FunctionalInterface
+    public interface Writer {
+        /** Returns the snapshot once it is written, else null. */
+        RatisStateMachine.@Nullable FinishedSnapshot poll() throws Exception;
+    }
+
+    /**
+     * Has a snapshot written if one is due. That the disk does not take it says nothing against the state: the log is kept, and
+     * it is tried again after a while.
+     *
+     * @param group for the log
+     * @param leads whether this replica leads the group
+     * @param sends whether it is sending a snapshot to another one
+     * @throws Exception if the state itself has failed
+     */
+    public void look(Object group, boolean leads, boolean sends, Writer writer) throws Exception {
+        if (!wanted(leads, sends)) {
+            return;
+        }
+        try {
+            begin();
+            RatisStateMachine.FinishedSnapshot finished = writer.poll();
+            if (finished != null) {
+                finish(finished);
+                LOG.info(
+                        "event=snapshot group={} position={} bytes={}",
+                        group,
+                        finished.position(),
+                        finished.sizeBytes());
+            }
+        } catch (IOException e) {
+            underWay = false;
+            failedNanos = clock.nanos();
+            if (!hasFailed) {
+                failingSinceNanos = failedNanos;
+                LOG.warn("event=snapshot-postponed group={} againMillis={}", group, AGAIN_MILLIS, e);
+            }
+            hasFailed = true;
+            isHopeless = failedNanos - failingSinceNanos >= HOPELESS_MILLIS * NANOS_PER_MILLI;
+        }
+    }
+
+    /** Notes that a snapshot is under way; changes nothing if it was before. */
+    private void begin() {
+        if (!underWay) {
+            underWay = true;
+            requested = false;
+            bytesSince = 0;
+            sinceNanos = clock.nanos();
+        }
+    }
+
+    /** Takes over a snapshot that has been written. */
+    private void finish(RatisStateMachine.FinishedSnapshot finished) throws IOException {
+        underWay = false;
+        long index = finished.position().index();
+        if (index <= newestIndex) {
+            DurableFiles.deleteTree(finished.file());
+            return;
+        }
+        try {
+            directory.publish(finished.file(), finished.position());
+        } catch (IOException e) {
+            // Another one will be written; this one only takes room.
+            Files.deleteIfExists(finished.file());
+            throw e;
+        }
+        hasFailed = false;
+        isHopeless = false;
+        purgeableIndex = newestIndex;
+        newestIndex = index;
+        lastBytes = finished.sizeBytes();
+        share.set(entriesSince());
+    }
+
+    /**
+     * Whether this log should be closed to save memory: all logs together take far too much of it, this one is no shorter than the
+     * average, and its snapshots have failed for a while. Any thread.
+     */
+    public boolean fillsMemory() {
+        return isHopeless && share.isTooLong(TIMES_WITHOUT_SNAPSHOT);
+    }
+
+    /** The log is no longer open. */
+    public void close() {
+        share.close();
+    }
+
+    /** Index up to which the log is not needed any more: that of the snapshot before the newest. -1 = none. */
+    long purgeableIndex() {
+        return purgeableIndex;
+    }
+
+    /** The same once it may be acted on, and once only; else -1. */
+    public long newPurgeable(Object group) {
+        if (purgeableIndex <= returnedIndex) {
+            return -1;
+        }
+        try {
+            directory.forceConfiguration();
+        } catch (IOException e) {
+            LOG.warn("event=purge-postponed group={} index={}", group, purgeableIndex, e);
+            return -1;
+        }
+        returnedIndex = purgeableIndex;
+        return purgeableIndex;
+    }
+}

@@ -1,0 +1,91 @@
+package io.ringkv.raft.snapshot;
+
+/**
+ * Decides when a snapshot is due. Pure; times and counts are handed in.
+ *
+ * <p>What is weighed: without a snapshot, the log grows and a restart replays all of it; a snapshot writes the whole
+ * state. The limits on entries and bytes therefore grow with the size of the last snapshot, so that at most about as many
+ * bytes are written for snapshots as for the log. The age limit is for replicas that change little. A state that is smaller
+ * than the log since its snapshot does not wait for the limits ({@link #dueForSmallState}).
+ *
+ * @param entries entries since the last snapshot, for a state of up to {@code bytes}
+ * @param bytes bytes of the log since the last snapshot, for a state of up to as many bytes
+ * @param ageMillis age of the last snapshot, when anything happened since
+ */
+public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
+    /** The limits meant for use: a restart replays for a few seconds at most. */
+    public static final SnapshotSchedule DEFAULT = new SnapshotSchedule(100_000, 64L << 20, 3_600_000);
+
+    /**
+     * To replay the log costs some ten times as much as to load the same bytes from a snapshot, and for small entries far
+     * more; so for a replica that is to be copied a snapshot pays much earlier than for one that may be started again.
+     */
+    private static final double PART_WORTH_COPYING = 1.0 / 64;
+
+    /**
+     * A leader takes its snapshots later than its followers, which count the same entries: not all replicas of a group write a
+     * large one at the same time, and there is somebody to lead who has done with it.
+     */
+    private static final double PART_OF_LEADER = 1.25;
+
+    /** A shard may have to wait for the replay of a replica that was started again: so much of the limit on entries is kept short. */
+    private static final double PART_FOR_SMALL_STATE = 1.0 / 32;
+
+    /** So many entries are replayed in no time, whatever the limit is. */
+    private static final long LEAST_ENTRIES_FOR_SMALL_STATE = 1_000;
+
+    /** However small, a snapshot costs several fsyncs, and a busy shard has the entries for one every second. */
+    private static final long LEAST_AGE_FOR_SMALL_STATE_MILLIS = 10_000;
+
+    /** @throws IllegalArgumentException if a limit is not positive */
+    public SnapshotSchedule {
+        if (entries < 1 || bytes < 1 || ageMillis < 1) {
+            throw new IllegalArgumentException("snapshot limits: " + entries + " entries, " + bytes + " bytes, "
+                    + ageMillis + " ms (expected: 1 or more)");
+        }
+    }
+
+    /**
+     * Whether a snapshot should be taken now.
+     *
+     * @param entriesSince entries applied since the last snapshot
+     * @param bytesSince their bytes
+     * @param ageSinceMillis time since the last snapshot, or since the replica was opened
+     * @param lastSnapshotBytes size of the last snapshot, 0 = none
+     * @param leads whether this replica leads its group
+     */
+    public boolean due(long entriesSince, long bytesSince, long ageSinceMillis, long lastSnapshotBytes, boolean leads) {
+        double part = leads ? PART_OF_LEADER : 1;
+        return isLong(entriesSince, bytesSince, lastSnapshotBytes, part)
+                || (entriesSince > 0 && ageSinceMillis >= ageMillis * part);
+    }
+
+    /**
+     * Whether a snapshot should be taken before it is {@link #due}, as it writes no more than the log did since the last one, and saves
+     * a restart thousands of entries. The parameters are the same.
+     */
+    public boolean dueForSmallState(
+            long entriesSince, long bytesSince, long ageSinceMillis, long lastSnapshotBytes, boolean leads) {
+        double part = leads ? PART_OF_LEADER : 1;
+        return entriesSince >= part * Math.max(LEAST_ENTRIES_FOR_SMALL_STATE, entries * PART_FOR_SMALL_STATE)
+                && bytesSince >= part * lastSnapshotBytes
+                && ageSinceMillis >= part * LEAST_AGE_FOR_SMALL_STATE_MILLIS;
+    }
+
+    /**
+     * Whether a snapshot should be taken before the replica is copied to another server, which gets the newest snapshot and
+     * replays the log after it.
+     *
+     * @param entriesSince entries applied since the last snapshot
+     * @param bytesSince their bytes
+     * @param lastSnapshotBytes size of the last snapshot, 0 = none
+     */
+    public boolean dueForCopy(long entriesSince, long bytesSince, long lastSnapshotBytes) {
+        return isLong(entriesSince, bytesSince, lastSnapshotBytes, PART_WORTH_COPYING);
+    }
+
+    private boolean isLong(long entriesSince, long bytesSince, long lastSnapshotBytes, double part) {
+        double scale = part * Math.max(1.0, (double) lastSnapshotBytes / bytes);
+        return entriesSince > 0 && (entriesSince >= entries * scale || bytesSince >= bytes * scale);
+    }
+}

@@ -1,0 +1,36 @@
+package io.ringkv.raft.storage;
+
+import io.ringkv.raft.LogPosition;
+import io.ringkv.raft.snapshot.SnapshotDirectory;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks whether the log of a group that is not open still reaches as far as this member has acknowledged it. Must be looked at
+ * before the term is raised: in a later term a leader may have removed such entries. Stateless.
+ */
+public final class LostTail {
+
+    private LostTail() {}
+
+    /**
+     * What is missing, as a sentence for people; null if nothing is.
+     *
+     * @throws IOException if the log cannot be read
+     */
+    public static @Nullable String of(GroupDirectory log) throws IOException {
+        SnapshotDirectory snapshots = SnapshotDirectory.of(log.path());
+        // One that was received and not yet put in place holds what the log need not hold any more.
+        snapshots.recover();
+        LogPosition last = TornTail.lastWhole(log);
+        long snapshot = snapshots.newestFirst().stream()
+                .mapToLong(each -> each.position().index())
+                .max()
+                .orElse(-1);
+        long end = Math.max(snapshot, last == null ? -1 : last.index());
+        long acknowledged = log.acknowledgedEnd();
+        return end >= acknowledged
+                ? null
+                : "log and snapshots end at " + end + ", but entries up to " + acknowledged + " were acknowledged";
+    }
+}

@@ -1,0 +1,160 @@
+package io.ringkv.raft.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.raft.LogPosition;
+import io.ringkv.raft.RatisStateMachine;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** When snapshots are written, and what becomes of those that the disk does not take. */
+class SnapshotProgressTest {
+    private static final long MILLI = 1_000_000;
+
+    @TempDir
+    private Path group;
+
+    private final AtomicLong clock = new AtomicLong();
+    private int written;
+    private boolean isSending;
+
+    /** The fear: a disk that was full for a moment costs a sound replica. */
+    @Test
+    void isWrittenLaterWhenItCouldNotGetItsPlace() throws Exception {
+        SnapshotDirectory directory = SnapshotDirectory.of(group);
+        SnapshotProgress progress = new SnapshotProgress(
+                directory, new SnapshotSchedule(1_000, 1, 3_600_000), new SnapshotPressure(1_000), clock::get);
+        progress.startOver(-1);
+        progress.applied(7, 100);
+        Path inTheWay = Files.createFile(group.resolve("sm"));
+
+        look(progress);
+        assertThat(written).isEqualTo(1);
+        assertThat(directory.latest()).isNull();
+        assertThat(group.resolve("new-1")).as("takes no room").doesNotExist();
+
+        look(progress);
+        assertThat(written).as("not with every entry").isEqualTo(1);
+        assertThat(progress.isAwaited(true)).as("nobody waits for it").isFalse();
+
+        Files.delete(inTheWay);
+        clock.addAndGet(SnapshotProgress.AGAIN_MILLIS * MILLI);
+        look(progress);
+        assertThat(Objects.requireNonNull(directory.latest()).position()).isEqualTo(new LogPosition(1, 7));
+        assertThat(progress.purgeableIndex()).isEqualTo(-1);
+    }
+
+    @Test
+    void writesOneWhenAllLogsTogetherAreTooLong() throws Exception {
+        SnapshotPressure pressure = new SnapshotPressure(100);
+        SnapshotProgress progress = new SnapshotProgress(
+                SnapshotDirectory.of(group), new SnapshotSchedule(1_000, 1_000, 1_000), pressure, clock::get);
+        progress.startOver(-1);
+        progress.applied(7, 1);
+        SnapshotPressure.Share other = pressure.join();
+
+        other.set(92);
+        look(progress);
+        assertThat(written).isZero();
+
+        progress.applied(99, 1);
+        look(progress);
+        assertThat(written).isEqualTo(1);
+
+        other.set(101);
+        assertThat(other.isTooLong(1)).as("the first counts no more").isTrue();
+        other.set(8);
+        progress.applied(100, 1);
+        progress.close();
+        assertThat(other.isTooLong(1)).isFalse();
+    }
+
+    /** The fear: the copy of a large replica begins anew again and again, as the log that is to follow it is gone when it is done. */
+    @Test
+    void leavesMoreRoomWhileASnapshotIsSent() throws Exception {
+        SnapshotProgress progress = underPressureAt(-1);
+        isSending = true;
+
+        progress.applied(199, 1);
+        look(progress);
+        assertThat(written).isZero();
+
+        progress.applied(200, 1);
+        look(progress);
+        assertThat(written).isEqualTo(1);
+    }
+
+    @Test
+    void writesOneEarlyForASmallStateUnlessOneIsBeingSent() throws Exception {
+        SnapshotProgress progress = new SnapshotProgress(
+                SnapshotDirectory.of(group), SnapshotSchedule.DEFAULT, new SnapshotPressure(1_000_000), clock::get);
+        progress.startOver(-1);
+        progress.applied(4_000, 100);
+        clock.addAndGet(10_000 * MILLI);
+
+        isSending = true;
+        look(progress);
+        assertThat(written).isZero();
+
+        isSending = false;
+        look(progress);
+        assertThat(written).isEqualTo(1);
+    }
+
+    /** The fear: the disk has no room for a snapshot, and the log fills the memory instead; or a replica rests that need not. */
+    @Test
+    void saysWhenItsLogFillsTheMemoryForWantOfASnapshot() throws Exception {
+        SnapshotProgress progress = underPressureAt(1_000);
+        assertThat(progress.fillsMemory()).as("before one was tried").isFalse();
+
+        progress.look("group", false, false, () -> null);
+        assertThat(progress.fillsMemory()).as("while it waits for its turn").isFalse();
+
+        fail(progress);
+        assertThat(progress.fillsMemory()).as("at the first failure").isFalse();
+
+        clock.addAndGet(SnapshotProgress.HOPELESS_MILLIS * MILLI);
+        progress.look("group", false, false, () -> null);
+        assertThat(progress.fillsMemory()).as("while the next one is written").isFalse();
+
+        fail(progress);
+        assertThat(progress.fillsMemory()).isTrue();
+
+        clock.addAndGet(SnapshotProgress.AGAIN_MILLIS * MILLI);
+        look(progress);
+        assertThat(progress.fillsMemory()).isFalse();
+    }
+
+    /** With the state at this index, and no snapshot; all logs together may have a hundred entries. */
+    private SnapshotProgress underPressureAt(long index) {
+        SnapshotProgress progress = new SnapshotProgress(
+                SnapshotDirectory.of(group),
+                new SnapshotSchedule(10_000, 10_000, 10_000),
+                new SnapshotPressure(100),
+                clock::get);
+        progress.startOver(index);
+        return progress;
+    }
+
+    private static void fail(SnapshotProgress progress) throws Exception {
+        progress.look("group", false, false, () -> {
+            throw new IOException("no room");
+        });
+    }
+
+    private void look(SnapshotProgress progress) throws Exception {
+        progress.look("group", false, isSending, () -> {
+            written++;
+            return write(group.resolve("new-" + written));
+        });
+    }
+
+    private static RatisStateMachine.FinishedSnapshot write(Path file) throws IOException {
+        return new RatisStateMachine.FinishedSnapshot(Files.writeString(file, "state"), new LogPosition(1, 7), 5);
+    }
+}

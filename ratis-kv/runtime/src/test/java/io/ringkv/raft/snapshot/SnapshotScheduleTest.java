@@ -1,0 +1,93 @@
+package io.ringkv.raft.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SnapshotScheduleTest {
+    private final SnapshotSchedule schedule = new SnapshotSchedule(1000, 10_000, 60_000);
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 0, 0, 0, false",
+        "0, 99999, 999999, 0, false",
+        "999, 9999, 59999, 0, false",
+        "1000, 0, 0, 0, true",
+        "1, 10000, 0, 0, true",
+        "1, 0, 60000, 0, true",
+        // A state three times the limit: three times the entries and bytes, but the same age.
+        "2999, 29999, 59999, 30000, false",
+        "3000, 0, 0, 30000, true",
+        "1, 30000, 0, 30000, true",
+        "1, 0, 60000, 30000, true",
+        // A small state does not make it more frequent.
+        "999, 9999, 0, 10, false",
+    })
+    void isDue(long entries, long bytes, long age, long lastSnapshotBytes, boolean due) {
+        assertThat(schedule.due(entries, bytes, age, lastSnapshotBytes, false)).isEqualTo(due);
+    }
+
+    /** The fear: all replicas write at the same time, and nobody applies. */
+    @ParameterizedTest
+    @CsvSource({
+        "1249, 12499, 74999, 0, false",
+        "1250, 0, 0, 0, true",
+        "1, 12500, 0, 0, true",
+        "1, 0, 75000, 0, true",
+        "3749, 37499, 0, 30000, false",
+        "3750, 0, 0, 30000, true",
+    })
+    void isDueLaterForALeader(long entries, long bytes, long age, long lastSnapshotBytes, boolean due) {
+        assertThat(schedule.due(entries, bytes, age, lastSnapshotBytes, true)).isEqualTo(due);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 99999, 0, false",
+        "15, 156, 0, false",
+        "16, 0, 0, true",
+        "1, 157, 0, true",
+        // To write a state three times the limit pays for three times the log.
+        "46, 468, 30000, false",
+        "47, 0, 30000, true",
+        "1, 469, 30000, true",
+    })
+    void isDueMuchEarlierForAReplicaThatIsToBeCopied(long entries, long bytes, long lastSnapshotBytes, boolean due) {
+        assertThat(schedule.dueForCopy(entries, bytes, lastSnapshotBytes)).isEqualTo(due);
+    }
+
+    /** The fears: a few kilobytes of state are made from 100 000 entries after each crash; or a large one is written all the time. */
+    @ParameterizedTest
+    @CsvSource({
+        "100000, 3125, 5000, 10000, 5000, false, true",
+        "100000, 3124, 5000, 10000, 5000, false, false",
+        "100000, 3125, 4999, 10000, 5000, false, false",
+        "100000, 3125, 5000, 9999, 5000, false, false",
+        // A leader, later in each of the three.
+        "100000, 3907, 6250, 12500, 5000, true, true",
+        "100000, 3906, 6250, 12500, 5000, true, false",
+        "100000, 3907, 6249, 12500, 5000, true, false",
+        "100000, 3907, 6250, 12499, 5000, true, false",
+        // It follows the limit on entries up, and not all the way down.
+        "3200000, 99999, 5000, 10000, 0, false, false",
+        "3200000, 100000, 5000, 10000, 0, false, true",
+        "2000, 999, 5000, 10000, 0, false, false",
+        "2000, 1000, 5000, 10000, 0, false, true",
+    })
+    void isDueEarlierForAStateSmallerThanItsLog(
+            long limit, long entries, long bytes, long age, long lastSnapshotBytes, boolean leads, boolean due) {
+        assertThat(new SnapshotSchedule(limit, 64L << 20, 3_600_000)
+                        .dueForSmallState(entries, bytes, age, lastSnapshotBytes, leads))
+                .isEqualTo(due);
+    }
+
+    @Test
+    void refusesLimitsThatAreNotPositive() {
+        assertThatThrownBy(() -> new SnapshotSchedule(0, 1, 1)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> new SnapshotSchedule(1, 0, 1)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> new SnapshotSchedule(1, 1, 0)).isInstanceOf(IllegalArgumentException.class);
+    }
+}

@@ -1,0 +1,101 @@
+package io.ringkv.raft.workaround;
+
+import static io.ringkv.raft.RaftNodes.await;
+import static io.ringkv.raft.RaftNodes.bytes;
+import static io.ringkv.raft.RaftNodes.get;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.RaftNodes;
+import io.ringkv.raft.snapshot.SnapshotSchedule;
+import io.ringkv.raft.storage.GroupDirectory;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.UUID;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What the log of a group keeps in memory. */
+class LogCacheIT {
+    private static final int ENTRIES = 500;
+
+    private final GroupId group = new GroupId(UUID.nameUUIDFromBytes(bytes("group")));
+
+    @RegisterExtension
+    private final RaftNodes nodes = new RaftNodes();
+
+    /** The fear: a log of gigabytes is read into the heap at each start, which ends the process. */
+    @Test
+    void aMemberThatReadsItsLogAgainDoesNotKeepIt() throws IOException {
+        nodes.schedule = new SnapshotSchedule(1 << 30, 1 << 30, 3_600_000);
+        nodes.tuning = settings -> settings.withSegmentBytes(1 << 20);
+        nodes.startThree(group);
+        long again = nodes.idOf(nodes.awaitLeader(group)) % 3 + 1;
+        writeMuch();
+        await("all on " + again, () -> nodes.valuesOn(again, group).size() == ENTRIES);
+        List<GroupDirectory.Segment> files =
+                GroupDirectory.of(nodes.storage(again), group).segments();
+        assertThat(files).hasSizeGreaterThan(8);
+
+        nodes.stop(again);
+        nodes.start(again);
+        get(nodes.node(again).open(group));
+        await("all on " + again, () -> nodes.valuesOn(again, group).size() == ENTRIES);
+
+        // Two, and the one that was just read.
+        RaftLog log = nodes.division(again, group).ratis().getRaftLog();
+        await("the log to leave memory", () -> filesInMemory(log) <= 3);
+    }
+
+    private void writeMuch() {
+        String large = "x".repeat(20_000);
+        for (int i = 0; i < ENTRIES; i++) {
+            nodes.write(group, i + large);
+        }
+    }
+
+    private static long filesInMemory(RaftLog log) {
+        try {
+            Method cache = log.getClass().getDeclaredMethod("getRaftLogCache");
+            cache.setAccessible(true);
+            Object files = cache.invoke(log);
+            Method count = files.getClass().getDeclaredMethod("getCachedSegmentNum");
+            count.setAccessible(true);
+            return (long) count.invoke(files);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the log cache of Ratis", e);
+        }
+    }
+
+    /** The fear: a damaged log is tried again and again, and each time leaves a thread and a buffer. */
+    @Test
+    void aLogThatCannotBeOpenedLeavesNoThread() throws IOException {
+        nodes.tuning = settings -> settings.withSegmentBytes(1 << 20);
+        nodes.start(1);
+        nodes.create(group, 1);
+        writeMuch();
+        nodes.stop(1);
+        GroupDirectory directory = GroupDirectory.of(nodes.storage(1), group);
+        try (RandomAccessFile file =
+                new RandomAccessFile(directory.segments().get(1).file().toFile(), "rw")) {
+            file.seek(300_000);
+            file.write(new byte[] {1, 2, 3, 4, 5});
+        }
+
+        nodes.start(1);
+        assertThatThrownBy(() -> get(nodes.node(1).open(group))).hasMessageContaining("initRaftLog");
+        assertThat(isCacheThreadAlive()).isTrue();
+        nodes.newestMachine().abandon();
+
+        await("the thread to end", () -> !isCacheThreadAlive());
+    }
+
+    private static boolean isCacheThreadAlive() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .anyMatch(thread -> thread.getName().contains("-cacheEviction"));
+    }
+}

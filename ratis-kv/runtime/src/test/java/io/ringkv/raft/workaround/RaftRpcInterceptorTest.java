@@ -1,0 +1,177 @@
+package io.ringkv.raft.workaround;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.raft.RaftIds;
+import io.ringkv.raft.storage.AckState;
+import io.ringkv.raft.storage.AckStateFile;
+import io.ringkv.raft.storage.RaftMeta;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
+import org.apache.ratis.thirdparty.io.grpc.ServerCall;
+import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class RaftRpcInterceptorTest {
+    /** The fear: a part of a snapshot comes late, and the follower goes by the voters that its former leader knew. */
+    @Test
+    void takesNoVotersFromAFormerLeader() {
+        InstallSnapshotRequestProto request = InstallSnapshotRequestProto.newBuilder()
+                .setLeaderTerm(4)
+                .setLastRaftConfigurationLogEntryProto(
+                        LogEntryProto.newBuilder().setIndex(7))
+                .build();
+
+        assertThat(RaftRpcInterceptor.withoutOldVoters(request, 4)).isSameAs(request);
+        InstallSnapshotRequestProto late = RaftRpcInterceptor.withoutOldVoters(request, 5);
+        assertThat(late.hasLastRaftConfigurationLogEntryProto()).isFalse();
+        assertThat(late.getLeaderTerm()).isEqualTo(4);
+    }
+
+    /** The fears: nobody can be elected since a first voter was late; and one votes that has lost its entries. */
+    @Test
+    void letsTheVoteCountOfOneThatNeverHadAnEntry() {
+        RequestVoteReplyProto empty = reply(0, -1);
+        RequestVoteReplyProto filled = reply(2, 7);
+
+        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE).hasLastEntry())
+                .isFalse();
+        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE.voted(3, 1)).hasLastEntry())
+                .isFalse();
+        assertThat(RaftRpcInterceptor.counted(filled, AckState.NONE)).isSameAs(filled);
+        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE.acknowledged(2, 7)))
+                .isSameAs(empty);
+        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE.committed(7)))
+                .isSameAs(empty);
+    }
+
+    /** The fear: hundreds of requests wait in Ratis while a server starts, and each becomes an error in its log. */
+    @Test
+    void letsNoLeaderInBeforeTheGroupIsOpen(@TempDir Path directory) throws IOException {
+        RaftRpcInterceptor keeper = new RaftRpcInterceptor(RaftIds.peer(1));
+        RaftGroupId group = RaftGroupId.randomId();
+        Opening member = new Opening();
+        AppendEntriesRequestProto heartbeat = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setReplyId(RaftIds.peer(1).toByteString())
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
+                .build();
+
+        Appends early = new Appends(keeper);
+        // Of a group that it does not know Ratis drops a heartbeat, and keeps the stream.
+        early.listener.onMessage(heartbeat);
+        keeper.keep(group, AckStateFile.open(directory, new RaftMeta(1, RaftMeta.NOBODY)), member, false);
+        early.listener.onMessage(heartbeat);
+        member.isOpen = true;
+        early.listener.onMessage(heartbeat);
+        Appends later = new Appends(keeper);
+        later.listener.onMessage(heartbeat);
+        member.isOpen = false;
+        later.listener.onMessage(heartbeat);
+
+        assertThat(early.happened).containsExactly("let in", "ended UNAVAILABLE");
+        assertThat(later.happened).containsExactly("let in", "let in");
+        keeper.releaseAll();
+    }
+
+    /** A stream from a leader, and Ratis behind the keeper. */
+    private static final class Appends extends ServerCall<AppendEntriesRequestProto, AppendEntriesReplyProto> {
+        final List<String> happened = new ArrayList<>();
+        final Listener<AppendEntriesRequestProto> listener;
+
+        Appends(RaftRpcInterceptor keeper) {
+            listener = keeper.interceptCall(
+                    this, new Metadata(), (call, headers) -> new Listener<AppendEntriesRequestProto>() {
+                        @Override
+                        public void onMessage(AppendEntriesRequestProto request) {
+                            happened.add("let in");
+                        }
+                    });
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            happened.add("ended " + status.getCode());
+        }
+
+        @Override
+        public MethodDescriptor<AppendEntriesRequestProto, AppendEntriesReplyProto> getMethodDescriptor() {
+            return RaftServerProtocolServiceGrpc.getAppendEntriesMethod();
+        }
+
+        @Override
+        public void request(int messages) {}
+
+        @Override
+        public void sendHeaders(Metadata headers) {}
+
+        @Override
+        public void sendMessage(AppendEntriesReplyProto reply) {}
+
+        @Override
+        public boolean isCancelled() {
+            return false;
+        }
+    }
+
+    /** Knows nothing of its log. */
+    private static final class Opening implements RaftRpcInterceptor.Member {
+        boolean isOpen;
+
+        @Override
+        public boolean isOpen() {
+            return isOpen;
+        }
+
+        @Override
+        public long end() {
+            return UNKNOWN;
+        }
+
+        @Override
+        public long committed() {
+            return UNKNOWN;
+        }
+
+        @Override
+        public long flushed() {
+            return -1;
+        }
+
+        @Override
+        public long term() {
+            return 0;
+        }
+
+        @Override
+        public void hasForgotten(String how) {}
+
+        @Override
+        public void isNeededBy(RaftPeerId candidate) {}
+
+        @Override
+        public void isLed() {}
+    }
+
+    private static RequestVoteReplyProto reply(long term, long index) {
+        return RequestVoteReplyProto.newBuilder()
+                .setLastEntry(TermIndexProto.newBuilder().setTerm(term).setIndex(index))
+                .build();
+    }
+}

@@ -1,0 +1,116 @@
+package io.ringkv.server.frontend;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.time.NanoClock;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The batch streams that are open, and the unary calls whose request is not here yet or whose answer is not taken.
+ * Thread-safe.
+ */
+final class ClientStreams {
+    private static final Logger LOG = LoggerFactory.getLogger(ClientStreams.class);
+    private static final long LOG_INTERVAL_NANOS = 1_000_000_000;
+
+    private final FrontendSettings settings;
+    private final FrontendMetrics metrics;
+    private final NanoClock clock;
+    private long lastLoggedNanos;
+    private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
+    private final AtomicInteger count = new AtomicInteger();
+    private final Set<UnaryCall> arriving = ConcurrentHashMap.newKeySet();
+    private final UnreadReplyBudget untaken;
+
+    /**
+     * No streams yet.
+     *
+     * @param clock for the rate of log lines
+     * @param resultBytes memory for results that their clients have not taken
+     */
+    ClientStreams(FrontendSettings settings, FrontendMetrics metrics, NanoClock clock, ByteBudget resultBytes) {
+        this.settings = settings;
+        this.metrics = metrics;
+        this.clock = clock;
+        this.untaken = new UnreadReplyBudget(resultBytes);
+        this.lastLoggedNanos = clock.nanos() - LOG_INTERVAL_NANOS;
+    }
+
+    /** Logs a stream that was closed for what it sent, once a second at most: a stranger decides how many there are. */
+    void logMalformed(String sentence) {
+        long now = clock.nanos();
+        synchronized (this) {
+            if (now - lastLoggedNanos < LOG_INTERVAL_NANOS) {
+                return;
+            }
+            lastLoggedNanos = now;
+        }
+        LOG.info("event=malformed-frame problem=\"{}\"", sentence);
+    }
+
+    /** Counts a stream in; false when there are as many as allowed. */
+    boolean admit(ClientStream stream) {
+        if (count.incrementAndGet() > settings.streamsMax()) {
+            count.decrementAndGet();
+            return false;
+        }
+        open.add(stream);
+        metrics.streamsOpen(count.get());
+        return true;
+    }
+
+    /** Counts a call in until its request is here; false when there are as many as allowed. */
+    boolean admit(UnaryCall call) {
+        return arriving.size() < settings.streamsMax() && arriving.add(call);
+    }
+
+    void remove(UnaryCall call) {
+        arriving.remove(call);
+    }
+
+    /** Answers of unary calls. */
+    UnreadReplyBudget untaken() {
+        return untaken;
+    }
+
+    Refusal tooMany() {
+        return Refusal.busy(
+                ErrorCode.TOO_MANY_CONNECTIONS,
+                "The server has " + Math.max(count.get(), arriving.size()) + " streams or calls; the limit is "
+                        + settings.streamsMax(),
+                settings.retryAfterMillis());
+    }
+
+    void remove(ClientStream stream) {
+        if (open.remove(stream)) {
+            metrics.streamsOpen(count.decrementAndGet());
+        }
+    }
+
+    int count() {
+        return count.get();
+    }
+
+    /** A heartbeat interval went by. */
+    void tick(FrontendContext context) {
+        long arrivingBytes =
+                open.stream().mapToLong(ClientStream::arrivingBytes).sum()
+                        + arriving.stream().mapToLong(UnaryCall::arrivingBytes).sum();
+        StreamTimeouts patience = StreamTimeouts.of(arrivingBytes, context);
+        open.forEach(stream -> stream.tick(patience));
+        arriving.forEach(call -> call.tick(patience));
+        untaken.tick(patience);
+    }
+
+    void ringEpochChanged() {
+        open.forEach(ClientStream::ringEpochChanged);
+    }
+
+    /** Ends all streams; requests that are not answered by then are in doubt for their clients. */
+    void closeAll(Refusal reason) {
+        open.forEach(stream -> stream.fail(reason));
+    }
+}

@@ -1,0 +1,181 @@
+package io.ringkv.server.frontend;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.netty.channel.EventLoopGroup;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.rpc.KvGrpc;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.server.barrier.ReadBarrier;
+import io.ringkv.server.batch.ShardBatchers;
+import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.frontend.codec.FrameMarshallers;
+import io.ringkv.server.frontend.codec.WireBuffer;
+import io.ringkv.server.frontend.read.Freshness;
+import io.ringkv.server.frontend.read.HeavyReadQueue;
+import io.ringkv.server.frontend.read.ReadExecutor;
+import io.ringkv.server.frontend.read.RevisionWaits;
+import io.ringkv.server.replica.ReplicaHost;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The service Kv of one server.
+ *
+ * <p>Whoever owns it calls {@link #tick} every heartbeat interval and {@link #sweep} every sweep interval, and {@link
+ * #ringEpochChanged} when the shard map changed. Thread-safe.
+ */
+public final class KvService {
+    private final EventLoopGroup loops;
+    private final RequestDispatcher door;
+    private final Handshake handshake;
+    private final ClientStreams streams;
+    private final RevisionWaits revisionWaits;
+    private final ShardBatchers batchers;
+    private final ReplicaHost host;
+
+    private KvService(Parts parts, FrontendContext context) {
+        this.loops = parts.loops();
+        this.host = parts.host();
+        this.batchers = parts.batchers();
+        this.revisionWaits = new RevisionWaits(parts.clock(), parts.settings());
+        this.streams = new ClientStreams(parts.settings(), parts.metrics(), parts.clock(), context.resultBytes());
+        this.handshake = new Handshake(
+                parts.cluster(),
+                parts.server(),
+                parts.software(),
+                parts.settings(),
+                () -> ringEpoch(parts.shardMaps()));
+        ReadExecutor reads = new ReadExecutor(
+                context, parts.barrier(), revisionWaits, new HeavyReadQueue(parts.heavyReads()), parts.freshness());
+        this.door = new RequestDispatcher(context, parts.host(), parts.batchers(), reads, parts.disk());
+    }
+
+    /**
+     * What the service is made of.
+     *
+     * @param loops event loops the listener lives on
+     * @param host replicas
+     * @param batchers where writes go
+     * @param barrier where linearizable reads go
+     * @param heavyReads a few threads for pages and reads of many keys
+     * @param freshness age of unconfirmed state
+     * @param shardMaps newest shard map
+     * @param cluster cluster of the server, null before it has joined one
+     * @param server id of the server
+     * @param software name and version
+     * @param settings bounds
+     * @param metrics counters
+     * @param clock for budgets
+     * @param disk whether data may grow
+     */
+    public record Parts(
+            EventLoopGroup loops,
+            ReplicaHost host,
+            ShardBatchers batchers,
+            ReadBarrier barrier,
+            Executor heavyReads,
+            Freshness freshness,
+            ShardMapSource shardMaps,
+            Supplier<@Nullable ClusterId> cluster,
+            ServerId server,
+            String software,
+            FrontendSettings settings,
+            FrontendMetrics metrics,
+            NanoClock clock,
+            DiskWatch disk) {}
+
+    /** Makes the service; it refuses everything until {@link #setState} says that it serves. */
+    public static KvService of(Parts parts) {
+        ByteBudget requestBytes = new ByteBudget(parts.settings().requestBytesMax());
+        // As much again for the way back.
+        ByteBudget resultBytes = new ByteBudget(parts.settings().requestBytesMax());
+        parts.metrics().watch(requestBytes, resultBytes);
+        return new KvService(
+                parts,
+                new FrontendContext(
+                        parts.settings(),
+                        parts.clock(),
+                        parts.metrics(),
+                        new RedirectHints(parts.shardMaps()),
+                        new QuorumLossDetector(
+                                parts.shardMaps(), parts.settings().leaderlessMillis()),
+                        requestBytes,
+                        resultBytes));
+    }
+
+    /** What a listener adds to offer the service. */
+    public ServerServiceDefinition bind() {
+        MethodDescriptor<byte[], WireBuffer> stream = KvGrpc.getStreamMethod().toBuilder(
+                        FrameMarshallers.RECEIVED, FrameMarshallers.SENT)
+                .build();
+        // As if there could be several answers, which is the same on the wire: gRPC sends a single one only when the
+        // call is closed, and a closed call cannot be reset.
+        MethodDescriptor<byte[], WireBuffer> execute = KvGrpc.getExecuteMethod().toBuilder(
+                        FrameMarshallers.RECEIVED, FrameMarshallers.SENT)
+                .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
+                .build();
+        return ServerServiceDefinition.builder(KvGrpc.SERVICE_NAME)
+                // Each lives on the loop that runs this, so that answers are sent where frames are read.
+                .addMethod(stream, (call, headers) -> {
+                    ClientStream client = new ClientStream(call, EventLoops.running(loops), door, handshake, streams);
+                    client.start();
+                    return client;
+                })
+                .addMethod(execute, (call, headers) -> {
+                    UnaryCall client = new UnaryCall(call, EventLoops.running(loops), door, handshake, streams);
+                    client.start();
+                    return client;
+                })
+                .build();
+    }
+
+    /** Whether requests are taken from now on. */
+    public void setState(ServingState state) {
+        door.setState(state);
+    }
+
+    public ServingState state() {
+        return door.state();
+    }
+
+    /** Signs of life, and the end of streams that give none. */
+    public void tick() {
+        streams.tick(door.context());
+    }
+
+    /** Answers requests whose budget ended while they waited. */
+    public void sweep() {
+        batchers.sweep(host);
+        revisionWaits.sweep();
+    }
+
+    /** Tells clients that there is a newer shard map. */
+    public void ringEpochChanged() {
+        streams.ringEpochChanged();
+    }
+
+    /** Memory taken by requests that are not answered yet; 0 = all are. */
+    public long unansweredBytes() {
+        return door.context().requestBytes().used();
+    }
+
+    /** Batch streams that are open. */
+    public int openStreams() {
+        return streams.count();
+    }
+
+    /** Ends all streams. Requests that are not answered by then are in doubt for their clients. */
+    public void closeStreams() {
+        streams.closeAll(Refusal.of(ErrorCode.SHUTTING_DOWN, "The server is stopping"));
+    }
+
+    private static long ringEpoch(ShardMapSource source) {
+        var map = source.shardMap();
+        return map == null ? 0 : map.ringEpoch();
+    }
+}

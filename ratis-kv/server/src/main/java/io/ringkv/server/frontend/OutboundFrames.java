@@ -1,0 +1,145 @@
+package io.ringkv.server.frontend;
+
+import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.frontend.codec.RequestHeader;
+import io.ringkv.server.frontend.codec.WireBuffer;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers of one stream that wait to be sent, encoded already: the bytes of a {@code ServerFrame} grow with every answer,
+ * until the sender takes it, and is charged for until it says that the client did ({@link #taken}). Bounded by its users:
+ * they stop making results when {@link #hasRoom} says so.
+ *
+ * <p>Thread-safe: answers come from any thread, frames are taken by one.
+ */
+final class OutboundFrames {
+    private static final int REPLIES = 2;
+    private static final int PONG = 3;
+    private static final int RING_EPOCH = 4;
+
+    /** A spare frame keeps its array up to this size. */
+    private static final int KEPT_BYTES = 256 * 1024;
+
+    private final int frameBytes;
+    private final int bytesMax;
+    private final ByteBudget shared;
+    private final ArrayDeque<WireBuffer> full = new ArrayDeque<>();
+    private WireBuffer filling = new WireBuffer();
+    private @Nullable WireBuffer spare;
+    private boolean somethingToSay;
+    private long pong;
+    private long ringEpoch;
+    private long bytes;
+    private long sentBytes;
+    private boolean closed;
+
+    /**
+     * Nothing to send yet.
+     *
+     * @param frameBytes a frame takes no further answer once it has so many bytes
+     * @param bytesMax there is no room for further results once so many bytes wait
+     * @param shared memory for the answers of all streams
+     */
+    OutboundFrames(int frameBytes, int bytesMax, ByteBudget shared) {
+        this.frameBytes = frameBytes;
+        this.bytesMax = bytesMax;
+        this.shared = shared;
+    }
+
+    synchronized void add(RequestHeader request, EncodedReply answer, int load) {
+        if (closed) {
+            return;
+        }
+        int before = filling.length();
+        answer.writeTo(filling, REPLIES, request.id, load);
+        int added = filling.length() - before;
+        bytes += added;
+        shared.take(added);
+        somethingToSay = true;
+        if (filling.length() >= frameBytes) {
+            full.addLast(filling);
+            filling = takeSpare();
+        }
+    }
+
+    /** Sends this number with the next frame, in place of an earlier one that was not sent yet. */
+    synchronized void addPong(long number) {
+        pong = number;
+        somethingToSay = true;
+    }
+
+    /** Tells of a newer shard map with the next frame. */
+    synchronized void addRingEpoch(long epoch) {
+        ringEpoch = epoch;
+        somethingToSay = true;
+    }
+
+    /** Sends a frame even if there is nothing to say: a sign of life. */
+    synchronized void addSignOfLife() {
+        somethingToSay = true;
+    }
+
+    /** Whether there is nothing to send. */
+    synchronized boolean isEmpty() {
+        return full.isEmpty() && !somethingToSay;
+    }
+
+    /** Whether further results may be made for the client, given what it has not taken and what others hold. */
+    synchronized boolean hasRoom() {
+        return shared.leavesRoom(bytes, bytesMax);
+    }
+
+    /** The client has taken all frames that were sent. */
+    synchronized void taken() {
+        release(sentBytes);
+        sentBytes = 0;
+    }
+
+    /** Drops everything, now and from now on. */
+    synchronized void close() {
+        closed = true;
+        full.clear();
+        filling = new WireBuffer();
+        release(bytes);
+        sentBytes = 0;
+    }
+
+    private void release(long released) {
+        bytes -= released;
+        shared.giveBack(released);
+    }
+
+    /** Takes the next frame, to be sent; null when there is nothing to send. Give it back when it is sent. */
+    synchronized @Nullable WireBuffer poll() {
+        WireBuffer frame = full.pollFirst();
+        if (frame == null) {
+            if (!somethingToSay) {
+                return null;
+            }
+            frame = filling;
+            filling = takeSpare();
+            somethingToSay = false;
+            sentBytes += frame.length();
+            frame.writeVarint(PONG, pong);
+            frame.writeVarint(RING_EPOCH, ringEpoch);
+            pong = 0;
+            ringEpoch = 0;
+        } else {
+            sentBytes += frame.length();
+        }
+        return frame;
+    }
+
+    /** Gives back a frame whose bytes are not needed any more. */
+    synchronized void recycle(WireBuffer frame) {
+        frame.reset(KEPT_BYTES);
+        spare = frame;
+    }
+
+    private WireBuffer takeSpare() {
+        WireBuffer next = spare == null ? new WireBuffer() : spare;
+        spare = null;
+        return next;
+    }
+}

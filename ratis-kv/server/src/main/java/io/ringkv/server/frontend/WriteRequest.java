@@ -1,0 +1,57 @@
+package io.ringkv.server.frontend;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.server.batch.PendingWrite;
+import io.ringkv.server.batch.ReplyTarget;
+import io.ringkv.server.batch.WriteOperation;
+import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.shard.OperationOutcome;
+import org.jspecify.annotations.Nullable;
+
+/** A write that was let in; the batcher answers it. */
+final class WriteRequest extends PendingWrite {
+    private final Exchange exchange;
+    private final FrontendContext context;
+
+    WriteRequest(Exchange exchange, WriteOperation operation, FrontendContext context) {
+        super(operation, exchange.deadlineNanos());
+        this.exchange = exchange;
+        this.context = context;
+    }
+
+    @Override
+    protected Object client() {
+        return exchange.sink().client();
+    }
+
+    @Override
+    protected ReplyTarget replyTarget() {
+        return exchange.sink();
+    }
+
+    @Override
+    protected void complete(OperationOutcome outcome, long revision) {
+        EncodedReply answer = EncodedReply.of(outcome);
+        if (outcome.code() != ErrorCode.OK || outcome.revision() == 0) {
+            answer.withRevisionSeen(revision);
+        }
+        if (!exchange.sink().hasRoom()) {
+            // Nobody reads; the record of a refused condition may be large, and duplicates go without it too.
+            answer.dropOptionalBody();
+        }
+        exchange.answer(answer, context.clock().nanos());
+    }
+
+    @Override
+    protected void refuse(ErrorCode code, boolean notProposed, @Nullable ServerId leader, String sentence) {
+        Refusal refusal = code.family() == ErrorFamily.OVERLOADED
+                ? Refusal.busy(code, sentence, context.settings().retryAfterMillis())
+                : Refusal.of(code, sentence).withLeader(leader);
+        Refusal complete = notProposed ? refusal : refusal.inDoubt();
+        exchange.answer(
+                EncodedReply.of(context.records().withRecordIfNewer(complete, exchange.request())),
+                context.clock().nanos());
+    }
+}

@@ -1,0 +1,379 @@
+package io.ringkv.server.replica;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.file.DurableFiles;
+import io.ringkv.raft.LeadershipHandover;
+import io.ringkv.raft.RaftNode;
+import io.ringkv.raft.RatisSettings;
+import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.rpc.Instruction;
+import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.server.replica.instruction.CreateAction;
+import io.ringkv.server.replica.instruction.DeleteReplicaAction;
+import io.ringkv.server.replica.instruction.DiscardReplicaAction;
+import io.ringkv.server.replica.instruction.DiskSteps;
+import io.ringkv.server.replica.instruction.EndStagingAction;
+import io.ringkv.server.replica.instruction.FenceAction;
+import io.ringkv.server.replica.instruction.InstructionAction;
+import io.ringkv.server.replica.instruction.InstructionDispatcher;
+import io.ringkv.server.replica.instruction.InstructionFailures;
+import io.ringkv.server.replica.instruction.LocalLeaderLookup;
+import io.ringkv.server.replica.instruction.NewReplicas;
+import io.ringkv.server.replica.instruction.PreCopySnapshot;
+import io.ringkv.server.replica.instruction.PrepareAction;
+import io.ringkv.server.replica.instruction.RecoverAction;
+import io.ringkv.server.replica.instruction.TransferAction;
+import io.ringkv.server.replica.instruction.VoterChangeAction;
+import io.ringkv.server.replica.ledger.Ledger;
+import io.ringkv.server.replica.ledger.LedgerEntry;
+import io.ringkv.server.replica.ledger.ReplicaLedger;
+import java.io.IOException;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * All replicas of this server on one RaftServer.
+ *
+ * <p>Threads of ours, whatever the number of replicas: one that ticks, and up to four that open, close and obey. What waits for
+ * them is bounded by the number of replicas.
+ */
+public final class RatisReplicaHost implements ReplicaHost {
+    private static final Logger LOG = LoggerFactory.getLogger(RatisReplicaHost.class);
+    private static final int MOST_CONTROL_THREADS = 4;
+    private static final long CONTROL_END_SECONDS = 30;
+    /** The floor of what was committed is written anew after so many entries. */
+    private static final long FLOOR_STEP = 10_000;
+
+    private final ReplicaHostConfig config;
+    private final ReplicaPaths paths;
+    private final ReplicaLedger ledger;
+    private final HostedReplicas replicas = new HostedReplicas();
+    private final ThreadPoolExecutor control;
+    private final ScheduledThreadPoolExecutor ticker;
+    private final LeadershipHandover handover;
+    private final DivisionSupervisor supervisor;
+    private final LedgerUpdater keeper;
+    private final InstructionFailures failures;
+    private final InstructionDispatcher desk;
+    private final RaftNode node;
+    private final AtomicBoolean closed = new AtomicBoolean();
+    private boolean raftReportedDead;
+
+    /** What was not written may be missing after the next start, as after a crash. */
+    private volatile boolean logFailed;
+
+    private RatisReplicaHost(
+            ReplicaHostConfig config,
+            ReplicaPaths paths,
+            ReplicaLedger ledger,
+            MeterRegistry meters,
+            String bootId,
+            DiskSteps steps)
+            throws IOException {
+        this.config = config;
+        this.paths = paths;
+        this.ledger = ledger;
+        ReplicaMetrics metrics = new ReplicaMetrics(meters);
+        ReplicaRestart restart = new ReplicaRestart(paths, ledger, config.self());
+        List<LedgerEntry> members = restart.run(bootId);
+        control = newControl();
+        ReplicaOpener opener = new ReplicaOpener(config, paths, ledger, restart, metrics, this::execute, new Owner());
+        ShardLogEntries entries = new ShardLogEntries(config.self(), config.wallClock());
+        handover = new LeadershipHandover(config.clock(), config.electionTimeoutMaxMillis());
+        supervisor = new DivisionSupervisor(
+                config.self(), replicas, ledger, opener, metrics, entries, handover, this::execute);
+        keeper = new LedgerUpdater(config.self(), ledger, replicas);
+        failures = new InstructionFailures(ledger);
+        desk = new InstructionDispatcher(ledger, actions(opener, entries, steps), failures, metrics, this::execute);
+        node = RaftNode.start(config.self().value(), settings(config, paths), opener::machineOf);
+        opener.use(node);
+        metrics.watch(node);
+        for (LedgerEntry member : members) {
+            HostedReplica replica = new HostedReplica(member, config.clock(), this::execute);
+            replicas.add(replica);
+            opener.open(replica);
+        }
+        ticker = new ScheduledThreadPoolExecutor(1, threads("replica-ticker-"));
+    }
+
+    private Map<Instruction.ActionCase, InstructionAction> actions(
+            ReplicaOpener opener, ShardLogEntries entries, DiskSteps steps) {
+        ServerId self = config.self();
+        NewReplicas newReplicas = new NewReplicas(ledger, replicas, opener, config.clock(), this::execute);
+        LocalLeaderLookup leaders = new LocalLeaderLookup(self, replicas, ledger);
+        InstructionAction voterChange = new VoterChangeAction(leaders, failures, new PreCopySnapshot(config.clock()));
+        return Map.of(
+                Instruction.ActionCase.CREATE,
+                new CreateAction(self, paths, newReplicas),
+                Instruction.ActionCase.TRANSFER_LEADER,
+                new TransferAction(self, replicas, leaders, failures, config.electionTimeoutMaxMillis()),
+                Instruction.ActionCase.FENCE,
+                new FenceAction(leaders, entries),
+                Instruction.ActionCase.PREPARE,
+                new PrepareAction(self, paths, newReplicas, steps),
+                Instruction.ActionCase.ADD_VOTER,
+                voterChange,
+                Instruction.ActionCase.REMOVE_VOTER,
+                voterChange,
+                Instruction.ActionCase.END_STAGING,
+                new EndStagingAction(leaders),
+                Instruction.ActionCase.GIVE_UP,
+                new DiscardReplicaAction(replicas, opener),
+                Instruction.ActionCase.RECOVER,
+                new RecoverAction(self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, steps),
+                Instruction.ActionCase.CLEAN,
+                new DeleteReplicaAction(self, paths, ledger, replicas, opener, this::execute, steps));
+    }
+
+    /**
+     * Starts the RaftServer and opens, in the background, all replicas this server is a member of.
+     *
+     * @throws RingKvException if the port is in use, the settings contradict each other, or the data directory cannot be
+     *     used
+     */
+    public static RatisReplicaHost start(ReplicaHostConfig config, MeterRegistry meters) {
+        return start(config, meters, DiskSteps.UNWATCHED);
+    }
+
+    static RatisReplicaHost start(ReplicaHostConfig config, MeterRegistry meters, DiskSteps steps) {
+        ReplicaPaths paths = new ReplicaPaths(config.dataDirectory());
+        try {
+            paths.make();
+            ReplicaLedger ledger = ReplicaLedger.open(
+                    paths.ledger(), !config.hasJoined() && paths.groupsOnDisk().isEmpty());
+            RatisReplicaHost host = new RatisReplicaHost(
+                    config, paths, ledger, meters, config.bootIds().bootId(), steps);
+            host.beginTicking();
+            return host;
+        } catch (IOException e) {
+            throw new RingKvException(
+                    ErrorCode.DATA_DIRECTORY_UNREADABLE,
+                    "The replicas in " + config.dataDirectory() + " cannot be started.",
+                    e);
+        }
+    }
+
+    private void beginTicking() {
+        var unused = ticker.scheduleWithFixedDelay(
+                this::tick, config.tickMillis(), config.tickMillis(), TimeUnit.MILLISECONDS);
+    }
+
+    private static RatisSettings settings(ReplicaHostConfig config, ReplicaPaths paths) {
+        return RatisSettings.defaults(
+                        paths.raft().toAbsolutePath(), paths.removed().toAbsolutePath(), config.host(), config.port())
+                .withElectionTimeoutMillis(config.electionTimeoutMinMillis(), config.electionTimeoutMaxMillis())
+                .withFreeSpaceMinBytes(config.freeSpaceMinBytes())
+                .withSnapshotBytesPerSecond(config.snapshotBytesPerSecond());
+    }
+
+    private static ThreadPoolExecutor newControl() {
+        int threads =
+                Math.max(2, Math.min(MOST_CONTROL_THREADS, Runtime.getRuntime().availableProcessors()));
+        ThreadPoolExecutor pool = new ThreadPoolExecutor(
+                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads("replica-control-"));
+        // None is started later: where there is no memory for a thread, work that others wait for would be lost.
+        pool.prestartAllCoreThreads();
+        return pool;
+    }
+
+    private static ThreadFactory threads(String prefix) {
+        AtomicInteger number = new AtomicInteger();
+        return task -> {
+            Thread thread = new Thread(task, prefix + number.incrementAndGet());
+            thread.setDaemon(true);
+            return thread;
+        };
+    }
+
+    private void execute(Runnable task) {
+        try {
+            control.execute(task);
+        } catch (RejectedExecutionException e) {
+            LOG.debug("event=task-dropped why=stopping");
+        }
+    }
+
+    /** The port that other servers reach this one's Raft on. */
+    public int port() {
+        return node.port();
+    }
+
+    private void tick() {
+        try {
+            if (!node.isRunning() && !closed.get() && !raftReportedDead) {
+                raftReportedDead = true;
+                config.incidents()
+                        .processMustEnd("the Raft server closed itself", new IllegalStateException("not running"));
+            }
+            supervisor.tick();
+            keeper.keep(FLOOR_STEP);
+        } catch (RuntimeException | Error e) {
+            LOG.error("event=tick-failed", e);
+        }
+        IOException broken = ledger.broken();
+        if (broken != null) {
+            config.incidents().processMustEnd("the replica ledger cannot be written", broken);
+        }
+    }
+
+    @Override
+    public @Nullable ShardReplica replica(ShardId shard) {
+        return served(replicas.of(shard));
+    }
+
+    @Override
+    public @Nullable ShardReplica replica(GroupId group) {
+        return served(replicas.of(group));
+    }
+
+    private static @Nullable ShardReplica served(@Nullable HostedReplica replica) {
+        if (replica == null) {
+            return null;
+        }
+        ReplicaCondition.Phase phase = replica.condition().phase();
+        boolean gone = phase == ReplicaCondition.Phase.LOST || phase == ReplicaCondition.Phase.REMOVING;
+        return gone ? null : replica;
+    }
+
+    @Override
+    public List<ShardReplica> replicas() {
+        return replicas.all().stream()
+                .filter(replica -> served(replica) != null)
+                .<ShardReplica>map(replica -> replica)
+                .toList();
+    }
+
+    @Override
+    public void obey(long managerTerm, Instruction instruction) {
+        offer(managerTerm, instruction);
+    }
+
+    /** As {@link #obey}; false if the instruction was dropped unread. */
+    boolean offer(long managerTerm, Instruction instruction) {
+        return !closed.get() && desk.obey(managerTerm, instruction);
+    }
+
+    @Override
+    public List<ReplicaReport> reports() {
+        return ledger.present().entries().values().stream()
+                .sorted(Comparator.comparing(LedgerEntry::shard).thenComparing(LedgerEntry::incarnation))
+                .map(entry -> ReplicaReports.of(entry, replicas.of(entry.group()), failures.of(entry.group())))
+                .toList();
+    }
+
+    @Override
+    public long managerTerm() {
+        return ledger.present().managerTerm();
+    }
+
+    @Override
+    public int ledgerReplicas() {
+        return ledger.present().entries().size();
+    }
+
+    @Override
+    public void handLeadershipAway(long timeoutMillis) {
+        handover.run(
+                replicas.all().stream()
+                        .flatMap(replica -> Stream.ofNullable(replica.raftDivision()))
+                        .toList(),
+                timeoutMillis);
+    }
+
+    @Override
+    public void close() {
+        if (stopRaft()) {
+            try {
+                for (HostedReplica replica : replicas.all()) {
+                    GroupDirectory directory = GroupDirectory.of(paths.raft(), replica.group());
+                    if (directory.exists()) {
+                        directory.force();
+                    }
+                }
+                keeper.keep(1);
+                if (!logFailed) {
+                    ledger.change(Ledger::stopped);
+                }
+            } catch (IOException | RuntimeException e) {
+                LOG.warn("event=stop-not-noted", e);
+            }
+        }
+    }
+
+    /**
+     * Stops as if the process had been killed: nothing is handed away, noted as stopped in order, or kept that a kill would
+     * make worthless. For tests and fault drills in one process.
+     */
+    public void closeAbruptly() {
+        if (stopRaft()) {
+            try {
+                DurableFiles.deleteTree(paths.stores());
+            } catch (IOException e) {
+                LOG.warn("event=stores-not-deleted", e);
+            }
+        }
+    }
+
+    /** Stops everything; false when it was stopped before. */
+    private boolean stopRaft() {
+        if (!closed.compareAndSet(false, true)) {
+            return false;
+        }
+        replicas.all()
+                .forEach(replica -> replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server stops"));
+        // Never by an interrupt: it would close the files these threads are writing.
+        ticker.shutdown();
+        control.shutdown();
+        try {
+            boolean ended = ticker.awaitTermination(CONTROL_END_SECONDS, TimeUnit.SECONDS)
+                    && control.awaitTermination(CONTROL_END_SECONDS, TimeUnit.SECONDS);
+            if (!ended) {
+                LOG.warn("event=control-still-busy");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        for (HostedReplica replica : replicas.all()) {
+            replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server stops");
+            replica.closing();
+        }
+        node.close();
+        return true;
+    }
+
+    private final class Owner implements ReplicaOpener.Owner {
+        @Override
+        public void leaderReady(HostedReplica replica) {
+            supervisor.begin(replica);
+        }
+
+        @Override
+        public void failed(HostedReplica replica, String reason) {
+            supervisor.lookAfterFailed(replica);
+        }
+
+        @Override
+        public void logFailed(HostedReplica replica, Throwable cause) {
+            logFailed = true;
+            config.incidents().processMustEnd("the log of shard " + replica.shard() + " cannot be written", cause);
+        }
+    }
+}

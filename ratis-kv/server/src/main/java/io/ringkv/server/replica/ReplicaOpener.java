@@ -1,0 +1,395 @@
+package io.ringkv.server.replica;
+
+import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.LogStateMachine;
+import io.ringkv.raft.RaftDivision;
+import io.ringkv.raft.RaftNode;
+import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.server.raft.LostReplicaException;
+import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.raft.ShardStateMachine;
+import io.ringkv.server.replica.instruction.InstructionAction;
+import io.ringkv.server.replica.ledger.LedgerEntry;
+import io.ringkv.server.replica.ledger.ReplicaLedger;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Opens replicas, and opens them anew: first the engine, from what is on disk, then the group in Ratis. Several engines are
+ * opened at a time (they may load snapshots); Ratis opens one group after the other.
+ *
+ * <p>Every piece of work claims its replica, so that two never work on one. The number of waiting pieces is bounded by the
+ * number of replicas.
+ */
+public final class ReplicaOpener {
+    /** What a replica tells its host. */
+    interface Owner {
+        /** Called on Ratis' threads: must be short. */
+        void leaderReady(HostedReplica replica);
+
+        void failed(HostedReplica replica, String reason);
+
+        /** Its log cannot be written any more. */
+        void logFailed(HostedReplica replica, Throwable cause);
+    }
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaOpener.class);
+
+    private final ReplicaHostConfig config;
+    private final ReplicaPaths paths;
+    private final ReplicaLedger ledger;
+    private final ReplicaRestart restart;
+    private final ReplicaMetrics metrics;
+    private final Executor control;
+    private final Owner owner;
+    private final ConcurrentHashMap<GroupId, ShardStateMachine> machines = new ConcurrentHashMap<>();
+    private volatile @Nullable RaftNode node;
+
+    ReplicaOpener(
+            ReplicaHostConfig config,
+            ReplicaPaths paths,
+            ReplicaLedger ledger,
+            ReplicaRestart restart,
+            ReplicaMetrics metrics,
+            Executor control,
+            Owner owner) {
+        this.config = config;
+        this.paths = paths;
+        this.ledger = ledger;
+        this.restart = restart;
+        this.metrics = metrics;
+        this.control = control;
+        this.owner = owner;
+    }
+
+    /** The node on which groups are opened; to be told once, before the first one. */
+    void use(RaftNode raftNode) {
+        node = raftNode;
+    }
+
+    /** Makes the state machine of a group that is being opened: the one whose engine was opened for it. */
+    LogStateMachine machineOf(GroupId group) {
+        return Objects.requireNonNull(machines.remove(group), () -> "group " + group + " was not prepared");
+    }
+
+    /** Whether the disk has as much free space as a replica needs to be opened. */
+    boolean hasRoom() {
+        try {
+            return Files.getFileStore(config.dataDirectory()).getUsableSpace() >= config.freeSpaceMinBytes();
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    /** Opens a replica, in the background. */
+    public void open(HostedReplica replica) {
+        if (replica.condition().claim()) {
+            work(replica, () -> openNow(replica));
+        }
+    }
+
+    /** Does something for which the replica was claimed, in the background. However that fails, the claim is given back. */
+    private void work(HostedReplica replica, Runnable task) {
+        control.execute(() -> {
+            try {
+                task.run();
+            } catch (RuntimeException | Error e) {
+                waitForNextTry(replica, e);
+            }
+        });
+    }
+
+    /**
+     * Closes a division, or what is left of one that closed by itself, and opens it anew, in the background.
+     *
+     * @return false when other work is being done on the replica
+     */
+    boolean restore(HostedReplica replica) {
+        if (!replica.condition().claim()) {
+            return false;
+        }
+        replica.condition().enter(ReplicaCondition.Phase.OPENING, "");
+        work(replica, () -> {
+            replica.closing();
+            CompletableFuture<Void> unused = raft().close(replica.group(), false)
+                    .whenComplete((done, failure) -> {
+                        if (failure != null) {
+                            LOG.warn("event=division-not-closed shard={}", replica.shard(), failure);
+                        }
+                        work(replica, () -> openNow(replica));
+                    });
+        });
+        return true;
+    }
+
+    /** Closes what is left of a division and leaves it so for a while, in the background. */
+    void rest(HostedReplica replica, int ticks, String why) {
+        if (replica.condition().claim()) {
+            replica.condition().enter(ReplicaCondition.Phase.OPENING, why);
+            work(replica, () -> {
+                replica.closing();
+                CompletableFuture<Void> unused = raft().close(replica.group(), false)
+                        .whenComplete((done, failure) -> {
+                            replica.condition().waitTicks(ticks, why);
+                            replica.condition().release();
+                        });
+            });
+        }
+    }
+
+    /**
+     * Claims a replica that is to be deleted: from now on it is neither opened nor restored.
+     *
+     * @return false when other work is being done on it
+     */
+    public boolean claimForRemoval(HostedReplica replica) {
+        if (!replica.condition().claim()) {
+            return false;
+        }
+        replica.condition().enter(ReplicaCondition.Phase.REMOVING, "it is being deleted");
+        return true;
+    }
+
+    /** Closes a replica that was claimed for removal; its files stay. Waits for the division to close. */
+    public CompletableFuture<Void> closeForRemoval(HostedReplica replica) {
+        ShardStateMachine machine = replica.machine();
+        if (machine != null) {
+            machine.closesForEver();
+        }
+        replica.closing();
+        return raft().close(replica.group(), false);
+    }
+
+    /**
+     * Closes an open replica and gives up what it has: it is LOST from then on.
+     *
+     * @return completes with false when other work is being done on it
+     */
+    public CompletableFuture<Boolean> giveUp(HostedReplica replica, LedgerEntry entry, String reason) {
+        if (!replica.condition().claim()) {
+            return InstructionAction.LEFT;
+        }
+        replica.closing();
+        return raft().close(replica.group(), false)
+                .handleAsync(
+                        (closed, failure) -> {
+                            lose(replica, entry, reason);
+                            return true;
+                        },
+                        control);
+    }
+
+    /** Work on the files of a replica that is closed; the replica is gone when it succeeds. */
+    @FunctionalInterface
+    public interface Work {
+        /**
+         * Does it.
+         *
+         * @throws IOException then the replica is opened again
+         */
+        void run() throws IOException, LostReplicaException;
+    }
+
+    /**
+     * Closes a replica and does something with its files. Afterwards the replica is not opened any more, unless that failed.
+     *
+     * @return completes with false when other work is being done on it, exceptionally when the work failed
+     */
+    public CompletableFuture<Boolean> replace(HostedReplica replica, Work work) {
+        if (!replica.condition().claim()) {
+            return InstructionAction.LEFT;
+        }
+        replica.condition().enter(ReplicaCondition.Phase.OPENING, "its shard is being recovered from it");
+        replica.closing();
+        return raft().close(replica.group(), false)
+                .handleAsync(
+                        (closed, failure) -> {
+                            try {
+                                work.run();
+                            } catch (IOException | LostReplicaException | RuntimeException | Error e) {
+                                waitForNextTry(replica, e);
+                                throw new IllegalStateException("the shard cannot be recovered: " + e.getMessage(), e);
+                            }
+                            replica.condition()
+                                    .enter(ReplicaCondition.Phase.REMOVING, "its shard was recovered from it");
+                            replica.condition().release();
+                            return true;
+                        },
+                        control);
+    }
+
+    private RaftNode raft() {
+        return Objects.requireNonNull(node, "raft node");
+    }
+
+    private void openNow(HostedReplica replica) {
+        if (replica.condition().phase() == ReplicaCondition.Phase.STOPPED) {
+            replica.condition().release();
+            return;
+        }
+        replica.condition().enter(ReplicaCondition.Phase.OPENING, "");
+        LedgerEntry entry = Objects.requireNonNull(ledger.entry(replica.group()), "ledger entry");
+        ShardStateMachine machine;
+        long term;
+        try {
+            machine = prepare(replica, entry);
+            term = GroupDirectory.of(paths.raft(), entry.group()).term();
+        } catch (LostReplicaException e) {
+            lose(replica, entry, String.valueOf(e.getMessage()));
+            return;
+        } catch (IOException | RuntimeException | Error e) {
+            loseIfDamaged(replica, entry, e);
+            return;
+        }
+        machines.put(replica.group(), machine);
+        CompletableFuture<Void> unused = raft().open(replica.group(), entry.absentAt())
+                .handle((division, failure) -> {
+                    if (failure != null) {
+                        machines.remove(replica.group());
+                        machine.abandon();
+                        work(replica, () -> loseIfDamaged(replica, entry, failure));
+                    } else if (division.state().term() < term) {
+                        loseBlank(replica, entry, term);
+                    } else {
+                        opened(replica, machine, division);
+                    }
+                    return null;
+                });
+    }
+
+    /**
+     * A log that is damaged in its middle cannot be continued from: the replica is dropped, and made anew from the others. What
+     * a crash has cut at the end is no damage, and a disk that fails may recover.
+     */
+    private void loseIfDamaged(HostedReplica replica, LedgerEntry entry, Throwable failure) {
+        String damage;
+        try {
+            damage = GroupDirectory.of(paths.raft(), entry.group()).log().damage();
+        } catch (IOException | RuntimeException e) {
+            failure.addSuppressed(e);
+            damage = null;
+        }
+        if (damage == null) {
+            waitForNextTry(replica, failure);
+        } else {
+            lose(replica, entry, damage);
+        }
+    }
+
+    private static void opened(HostedReplica replica, ShardStateMachine machine, RaftDivision division) {
+        replica.opened(machine, division);
+        replica.condition().enterOpen();
+        replica.condition().release();
+        LOG.info(
+                "event=replica-opened shard={} group={} applied={}",
+                replica.shard(),
+                replica.group(),
+                machine.appliedIndex());
+    }
+
+    /**
+     * The group was opened, but with a lower term than its directory held: Ratis made it anew without a word, because the
+     * directory went away in between (Ratis: {@code StorageImplUtils.Op#recover}). It must not take part for a moment longer.
+     */
+    private void loseBlank(HostedReplica replica, LedgerEntry entry, long term) {
+        CompletableFuture<Void> unused = raft().close(replica.group(), false)
+                .whenComplete((done, failure) -> control.execute(
+                        () -> lose(replica, entry, "its directory was gone when it was opened; its term was " + term)));
+    }
+
+    private ShardStateMachine prepare(HostedReplica replica, LedgerEntry entry)
+            throws IOException, LostReplicaException {
+        GroupDirectory log = GroupDirectory.of(paths.raft(), entry.group());
+        RestartRules.Found found = ReplicaRestart.look(log, entry, raft().id());
+        if (found != RestartRules.Found.COMPLETE) {
+            // Since the server has started; Ratis would make it anew without a word.
+            throw new LostReplicaException(RestartRules.reason(found));
+        }
+        boolean joining = entry.state() == LedgerEntry.State.JOINING;
+        if (joining && !log.keepsTermAndVote(raft().id())) {
+            // That of a member is raised when it is opened; with a raised one nobody can be let in (see RaftMetaFile).
+            throw new LostReplicaException("its term and vote are not those that it answered with");
+        }
+        if (joining
+                && log.newestConfiguration().index() < entry.absentAt()
+                && log.newestConfigurationNames(raft().id())) {
+            // Ratis would take it for a voter at once (Ratis: RaftServerImpl#start).
+            throw new LostReplicaException("what it was sent of the log so far is about a replica that it had before");
+        }
+        OpenedReplica opened = OpenedReplica.open(
+                new OpenedReplica.Place(
+                        entry.shard(), entry.incarnation(), log, paths.store(entry.group()), entry.leastEnd()),
+                config.engines());
+        return new ShardStateMachine(opened, config.snapshots(), config.clock(), new Events(replica, !joining));
+    }
+
+    private void lose(HostedReplica replica, LedgerEntry entry, String reason) {
+        metrics.lost();
+        replica.condition().enter(ReplicaCondition.Phase.LOST, reason);
+        try {
+            restart.lose(entry, reason);
+        } catch (IOException | RuntimeException e) {
+            LOG.error("event=lost-replica-not-set-aside shard={}", replica.shard(), e);
+        }
+        replica.condition().release();
+    }
+
+    private void waitForNextTry(HostedReplica replica, Throwable failure) {
+        int tries = replica.condition().openFailed();
+        LOG.error("event=replica-not-opened shard={} tries={}", replica.shard(), tries, failure);
+        replica.condition().waitTicks(SupervisorRules.ticksUntilNextTry(tries), "cannot be opened: " + failure);
+        replica.condition().release();
+    }
+
+    private final class Events implements ShardStateMachine.Events {
+        private final HostedReplica replica;
+        private final boolean wasMember;
+
+        Events(HostedReplica replica, boolean wasMember) {
+            this.replica = replica;
+            this.wasMember = wasMember;
+        }
+
+        @Override
+        public void leaderReady(long term) {
+            replica.beginLeading();
+            owner.leaderReady(replica);
+        }
+
+        @Override
+        public void leadershipLost() {
+            replica.endLeading();
+        }
+
+        @Override
+        public void failed(String reason) {
+            metrics.failed();
+            owner.failed(replica, reason);
+        }
+
+        @Override
+        public void forgotten(String how) {
+            if (wasMember) {
+                control.execute(() -> {
+                    LedgerEntry entry = Objects.requireNonNull(ledger.entry(replica.group()), "ledger entry");
+                    var unused = giveUp(replica, entry, how);
+                });
+            } else {
+                // What others remember is of the replica that was here before this one was made.
+                LOG.info("event=replica-behind-its-past shard={} how=\"{}\"", replica.shard(), how);
+            }
+        }
+
+        @Override
+        public void logFailed(Throwable cause) {
+            owner.logFailed(replica, cause);
+        }
+    }
+}

@@ -1,0 +1,141 @@
+package io.ringkv.manager.control.reconcile;
+
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.manager.operation.Operation;
+import io.ringkv.manager.operation.OperationKind;
+import io.ringkv.manager.operation.OperationStatus;
+import io.ringkv.manager.operation.UndoGoal;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Which shards are left alone for a while, because an operation on them has failed or was cancelled. A leader transfer that
+ * has failed says nothing against a repair, so it only holds back further transfers: transfers to a server that has just died
+ * would else keep its shards from being repaired. And which servers are avoided as targets: one that looks well and takes no copy
+ * has the fewest replicas, and would be chosen for ever. Pure but for its own state; used by one thread.
+ */
+final class RetryBackoff {
+
+    /** A shard on which somebody cancelled an operation is left alone so many times as long as after a failure. */
+    private static final int CANCELLED_FACTOR = 10;
+
+    /** A server is avoided for longer than the shard is left alone, each time for twice as long, up to 64 times. */
+    private static final int MOST_FAILURES = 6;
+
+    private static final long FORGOTTEN_MILLIS = 3_600_000;
+
+    private final long retryAfterMillis;
+    private final Map<ShardId, Long> allUntilMillis = new TreeMap<>();
+    private final Map<ShardId, Long> transfersUntilMillis = new TreeMap<>();
+    /** Whoever cancelled a move or a transfer has said nothing against a repair that was not needed then. */
+    private final Set<ShardId> untilDamaged = new TreeSet<>();
+
+    private final Map<ServerId, Failures> targets = new TreeMap<>();
+
+    /** Numbers of operations that have come to their target in the present attempt: before, nothing depends on it. */
+    private final Set<Long> atTarget = new TreeSet<>();
+
+    /** Copies to a server that failed, with none between that succeeded. */
+    private record Failures(int count, long untilMillis) {}
+
+    RetryBackoff(long retryAfterMillis) {
+        this.retryAfterMillis = retryAfterMillis;
+    }
+
+    /** These operations go on. */
+    void goOn(Collection<Operation> running) {
+        Set<Long> numbers = running.stream().map(Operation::number).collect(Collectors.toSet());
+        atTarget.retainAll(numbers);
+        for (Operation operation : running) {
+            if (operation.status() == OperationStatus.RUNNING) {
+                switch (operation.step()) {
+                    case TRANSFER, FENCE_ADD -> atTarget.remove(operation.number());
+                    case PREPARE, ADD -> atTarget.add(operation.number());
+                    case TRANSFER_AWAY, FENCE_REMOVE, REMOVE, CLEAN, UNDO_FENCE, UNDO_SETTLE -> {
+                        // A copy that fails once it votes keeps its source from going.
+                    }
+                }
+            }
+        }
+    }
+
+    /** An operation is over. */
+    void ended(Operation operation, long nowMillis) {
+        ShardId shard = operation.order().shard();
+        boolean isTransfer = operation.order().kind() == OperationKind.TRANSFER_LEADER;
+        ServerId target = operation.order().target();
+        if (target != null && !isTransfer) {
+            endedAt(target, operation, nowMillis);
+        }
+        untilDamaged.remove(shard);
+        switch (operation.status()) {
+            case FAILED ->
+                (isTransfer ? transfersUntilMillis : allUntilMillis).put(shard, nowMillis + retryAfterMillis);
+            case CANCELLED -> {
+                // A recovery ends what was under way, too, and then repair is urgent.
+                if (operation.undoGoal() == UndoGoal.CANCEL) {
+                    allUntilMillis.put(shard, nowMillis + CANCELLED_FACTOR * retryAfterMillis);
+                    if (isTransfer || operation.order().kind() == OperationKind.MOVE_REPLICA) {
+                        untilDamaged.add(shard);
+                    }
+                }
+            }
+            case DONE -> {
+                allUntilMillis.remove(shard);
+                transfersUntilMillis.remove(shard);
+            }
+            case RUNNING, UNDOING ->
+                throw new IllegalArgumentException("operation " + operation.number() + " is " + operation.status()
+                        + " (expected: one that is over)");
+        }
+    }
+
+    /** One that failed before all attempts were made had become pointless for other reasons, such as the return of its source. */
+    private void endedAt(ServerId target, Operation operation, long nowMillis) {
+        if (operation.status() == OperationStatus.DONE) {
+            targets.remove(target);
+        } else if (operation.status() == OperationStatus.FAILED
+                && operation.attempt() >= Operation.MAX_ATTEMPTS
+                && atTarget.contains(operation.number())) {
+            Failures before = targets.get(target);
+            int count = before == null ? 1 : Math.min(before.count + 1, MOST_FAILURES);
+            targets.put(target, new Failures(count, nowMillis + (retryAfterMillis << count)));
+        }
+    }
+
+    /** Whether copies to this server fail again and again, so that others are to be chosen for a while. */
+    boolean isAvoided(ServerId target, long nowMillis) {
+        Failures failures = targets.get(target);
+        return failures != null && failures.untilMillis > nowMillis;
+    }
+
+    /** Whether nothing is to be done with the shard. */
+    boolean isHeld(ShardId shard, long nowMillis) {
+        return allUntilMillis.getOrDefault(shard, 0L) > nowMillis;
+    }
+
+    /** Whether nothing of this kind is to be done with the shard. */
+    boolean isHeld(ShardId shard, OperationKind kind, long nowMillis) {
+        return isHeld(shard, nowMillis)
+                || (kind == OperationKind.TRANSFER_LEADER && transfersUntilMillis.getOrDefault(shard, 0L) > nowMillis);
+    }
+
+    /** Ends the holds that are not meant for repairs, of shards that need one. */
+    void releaseIf(Predicate<ShardId> isDamaged) {
+        untilDamaged.stream().filter(isDamaged).forEach(allUntilMillis::remove);
+        untilDamaged.retainAll(allUntilMillis.keySet());
+    }
+
+    /** Forgets what is over. */
+    void tick(long nowMillis) {
+        allUntilMillis.values().removeIf(until -> until <= nowMillis);
+        transfersUntilMillis.values().removeIf(until -> until <= nowMillis);
+        targets.values().removeIf(failures -> failures.untilMillis <= nowMillis - FORGOTTEN_MILLIS);
+    }
+}

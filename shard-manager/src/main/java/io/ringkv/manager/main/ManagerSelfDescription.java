@@ -1,0 +1,107 @@
+package io.ringkv.manager.main;
+
+import io.ringkv.common.BuildVersion;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.identity.ManagerIdentity;
+import io.ringkv.process.DataDirectory;
+import io.ringkv.process.Threads;
+import io.ringkv.rpc.ProcessIdentity;
+import java.io.IOException;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+
+/** What a manager says of itself to whoever asks. Thread-safe; answers touch no disk, which may hang. */
+final class ManagerSelfDescription {
+    private static final long MEASURE_MILLIS = 30_000;
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    private final DataDirectory<ManagerIdentity> directory;
+    private final String label;
+    private final Supplier<ManagerRecord> self;
+    private final NanoClock clock;
+    private final long startedNanos;
+    private final AtomicBoolean isMeasuring = new AtomicBoolean();
+    private volatile DiskSpace disk = new DiskSpace(0, 0);
+
+    private record DiskSpace(long freeBytes, long totalBytes) {}
+
+    /**
+     * Of a manager that starts now.
+     *
+     * @param label configured one; empty if there is none
+     * @param self this manager as others reach it
+     */
+    ManagerSelfDescription(
+            DataDirectory<ManagerIdentity> directory, String label, Supplier<ManagerRecord> self, NanoClock clock) {
+        this.directory = directory;
+        this.label = label;
+        this.self = self;
+        this.clock = clock;
+        this.startedNanos = clock.nanos();
+    }
+
+    /**
+     * Looks now and then how full the disk is.
+     *
+     * @param worker waits for the disk
+     */
+    void begin(ScheduledExecutorService timer, Executor worker) {
+        measureBy(worker);
+        Threads.repeat(timer, () -> measureBy(worker), MEASURE_MILLIS);
+    }
+
+    private void measureBy(Executor worker) {
+        if (isMeasuring.compareAndSet(false, true)) {
+            try {
+                worker.execute(this::measure);
+            } catch (RejectedExecutionException busy) {
+                isMeasuring.set(false);
+            }
+        }
+    }
+
+    private void measure() {
+        try {
+            FileStore store = Files.getFileStore(directory.path());
+            disk = new DiskSpace(store.getUsableSpace(), store.getTotalSpace());
+        } catch (IOException unknown) {
+            disk = new DiskSpace(0, 0);
+        } finally {
+            isMeasuring.set(false);
+        }
+    }
+
+    /** This manager as others reach it; without label while none is known or configured. */
+    io.ringkv.rpc.ManagerRecord record() {
+        io.ringkv.rpc.ManagerRecord.Builder record = ShardMapMessages.toMessage(self.get()).toBuilder();
+        if (directory.identity().record() == null) {
+            record.setLabel(label);
+        }
+        return record.build();
+    }
+
+    /** All that it says. */
+    ProcessIdentity identity() {
+        ClusterId cluster = directory.identity().cluster();
+        DiskSpace space = disk;
+        ProcessIdentity.Builder identity = ProcessIdentity.newBuilder()
+                .setManager(record())
+                .setVersion(BuildVersion.current())
+                .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
+                .setDiskFreeBytes(space.freeBytes())
+                .setDiskTotalBytes(space.totalBytes());
+        if (cluster != null) {
+            identity.setClusterId(IdMessages.toBytes(cluster));
+        }
+        return identity.build();
+    }
+}

@@ -1,0 +1,83 @@
+package io.ringkv.manager.membership.roster;
+
+import io.ringkv.common.id.ManagerId;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The manager group as its leader sees it at one instant.
+ *
+ * @param leadsReady it leads, and has applied the first entry of its term
+ * @param term its term
+ * @param self the leader
+ * @param voters of the newest configuration
+ * @param changing that configuration is transitional, or not committed yet
+ * @param staged who is being caught up before it becomes a voter; null if nobody
+ * @param others by id, how far those are whom it sends its log
+ */
+public record GroupObservation(
+        boolean leadsReady,
+        long term,
+        ManagerId self,
+        Set<ManagerId> voters,
+        boolean changing,
+        @Nullable ManagerId staged,
+        Map<ManagerId, MemberProgress> others) {
+
+    /** Keeps copies. */
+    public GroupObservation {
+        Objects.requireNonNull(self, "self");
+        voters = Collections.unmodifiableSet(new TreeSet<>(voters));
+        others = Collections.unmodifiableMap(new TreeMap<>(others));
+    }
+
+    /** Whether a voter answers, and has nearly all that is committed. The leader itself always does. */
+    public boolean isWell(ManagerId voter, RosterLimits limits) {
+        MemberProgress progress = others.get(voter);
+        return voter.equals(self)
+                || (progress != null
+                        && progress.silentMillis() < limits.silentMillis()
+                        && progress.behindEntries() < limits.behindEntries());
+    }
+
+    /** Whether somebody is being caught up who has not answered for long. */
+    boolean isStagedSilent(RosterLimits limits) {
+        MemberProgress progress = staged == null ? null : others.get(staged);
+        return progress != null && progress.silentMillis() >= limits.silentMillis();
+    }
+
+    /**
+     * Whether the leader sends its log to all other voters. Raft may have forgotten one whose appender failed while it was being
+     * caught up (Ratis: {@code LeaderStateImpl#restart}, {@code #checkStaging}); the next leader knows it again.
+     */
+    public boolean sendsToAll() {
+        return voters.stream().allMatch(voter -> voter.equals(self) || others.containsKey(voter));
+    }
+
+    /**
+     * How many of these answer and have all that is committed. One whose disk hangs answers, too, and in a group that writes little it
+     * lacks little: but the next entry that needs it is never committed.
+     */
+    int complete(Set<ManagerId> wanted, RosterLimits limits) {
+        return (int) wanted.stream()
+                .filter(voter -> isWell(voter, limits))
+                .filter(voter -> voter.equals(self) || behindEntries(voter) == 0)
+                .count();
+    }
+
+    /** How many committed entries a member lacks, as far as the leader knows. */
+    long behindEntries(ManagerId other) {
+        MemberProgress progress = others.get(other);
+        return progress == null ? Long.MAX_VALUE : progress.behindEntries();
+    }
+
+    /** How many of these are well. */
+    public int well(Set<ManagerId> wanted, RosterLimits limits) {
+        return (int) wanted.stream().filter(voter -> isWell(voter, limits)).count();
+    }
+}

@@ -1,0 +1,74 @@
+package io.ringkv.manager.placement.repair;
+
+import io.ringkv.manager.placement.Constraints;
+import io.ringkv.manager.placement.Layout;
+import io.ringkv.manager.placement.PlacementView;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * Looks for what is wrong with a placement and says what would mend it.
+ *
+ * <p><b>Goals</b>, in this order:
+ *
+ * <ol>
+ *   <li>No shard loses its majority because of a change: what has lost it already is only reported.
+ *   <li>What is nearest to losing its majority is mended first.
+ *   <li>A replica is copied at most once: targets are chosen so that the result is even as well.
+ *   <li>The sentence of each finding says all that an operator needs: what, where, and what is done or is missing.
+ * </ol>
+ *
+ * <p><b>Constraints</b>, never broken by a remedy: those of {@link Constraints}; at most one remedy per shard, none for a
+ * shard that is busy or on hold; a replica whose server lives moves only while every voter of its shard answers.
+ *
+ * <p><b>Algorithm.</b> (1) {@link ViolationScanner}: every shard and every server is looked at by itself. (2) Symptoms are sorted:
+ * by kind, then by how many more voters the shard could lose, then by shard, then by server. (3) {@link TargetPlan}: who
+ * shall hold what has to be mended. (4) In the order of symptoms, {@link RepairPlanner} chooses what to do and plays it on the
+ * layout, so that later choices see it.
+ *
+ * <p>Example, servers a b c d, three replicas wanted, b is DOWN, shard 1 on a b c, shard 2 on a b d: shard 1 finds its
+ * replacement on d, shard 2 on c.
+ *
+ * <p>Time: O(replicas × log) to look, O(servers) per remedy.
+ */
+public final class PlacementChecker {
+
+    private static final Comparator<PlacementViolation> URGENT_FIRST = Comparator.comparing(PlacementViolation::kind)
+            .thenComparingInt(PlacementViolation::spare)
+            .thenComparingInt(PlacementViolation::shard)
+            .thenComparingInt(PlacementViolation::server);
+
+    private PlacementChecker() {}
+
+    /**
+     * What is wrong, most urgent first. The remedies can be carried out in any order and any of them alone.
+     *
+     * <p>A remedy is a step: when it is done, the shard may show the next thing wrong with it.
+     */
+    public static List<Finding> check(PlacementView view) {
+        return check(new Layout(view));
+    }
+
+    /** As above; the layout shows the remedies as if they had been carried out, when it returns. */
+    static List<Finding> check(Layout layout) {
+        Constraints constraints = new Constraints(layout);
+        List<PlacementViolation> symptoms = symptoms(layout, constraints);
+        boolean changesVoters =
+                symptoms.stream().anyMatch(symptom -> symptom.kind().changesVoters());
+        TargetPlan targets = changesVoters ? TargetPlan.of(layout.view()) : TargetPlan.none(layout.view());
+        RepairPlanner remedies = new RepairPlanner(layout, constraints, targets);
+        List<Finding> findings = new ArrayList<>(symptoms.size());
+        for (PlacementViolation symptom : symptoms) {
+            findings.add(remedies.treat(symptom));
+        }
+        return List.copyOf(findings);
+    }
+
+    /** All symptoms, most urgent first. */
+    static List<PlacementViolation> symptoms(Layout layout, Constraints constraints) {
+        List<PlacementViolation> symptoms = ViolationScanner.of(layout, constraints);
+        symptoms.sort(URGENT_FIRST);
+        return symptoms;
+    }
+}

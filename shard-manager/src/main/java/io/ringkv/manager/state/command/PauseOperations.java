@@ -1,0 +1,28 @@
+package io.ringkv.manager.state.command;
+
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.event.OperationsPaused;
+
+/**
+ * Somebody wants all operations to wait, or to go on. Those under way finish the change of a voter that they have begun.
+ *
+ * @param paused whether they shall wait
+ */
+public record PauseOperations(boolean paused) implements ClusterCommand {
+
+    @Override
+    public Decision decide(ClusterState state) {
+        return state.operations().paused() == paused ? Decision.nothing() : Decision.of(new OperationsPaused(paused));
+    }
+
+    @Override
+    public boolean isLeadersDecision() {
+        return false;
+    }
+
+    @Override
+    public <R> R match(Cases<R> cases) {
+        return cases.pause(this);
+    }
+}

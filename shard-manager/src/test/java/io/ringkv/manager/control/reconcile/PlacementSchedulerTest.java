@@ -1,0 +1,248 @@
+package io.ringkv.manager.control.reconcile;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.manager.control.ControlSettings;
+import io.ringkv.manager.control.InFlightProposals;
+import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.control.health.ShardObserver;
+import io.ringkv.manager.liveness.LivenessDetector;
+import io.ringkv.manager.liveness.LivenessLimits;
+import io.ringkv.manager.operation.OperationKind;
+import io.ringkv.manager.operation.PendingDeletion;
+import io.ringkv.manager.placement.OperationLimits;
+import io.ringkv.manager.placement.ReplicaFaults;
+import io.ringkv.manager.state.Applied;
+import io.ringkv.manager.state.Clusters;
+import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ConfirmDeletion;
+import io.ringkv.manager.state.command.DrainServer;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.RecoverShard;
+import io.ringkv.manager.state.command.SetReplicationFactor;
+import io.ringkv.manager.state.command.SettleLeaders;
+import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.ReplicaReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class PlacementSchedulerTest {
+
+    private static final int SERVERS = 3;
+    private static final ControlSettings SETTINGS = ControlSettings.of(new LivenessLimits(500, 3_000, 10_000));
+
+    private record Proposed(ClusterCommand command, CompletableFuture<Applied> outcome) {}
+
+    private Clusters.Log log = new Clusters.Log().placed(Clusters.founding(SERVERS, 12, 2));
+    private final HeartbeatCache fleet = new HeartbeatCache();
+    private final LivenessDetector detector = new LivenessDetector(SETTINGS.liveness());
+    private final List<Proposed> proposed = new ArrayList<>();
+    private long nowMillis;
+
+    /** Reports no leader, and one failed replica. */
+    private @Nullable ShardId ill;
+
+    private boolean isContested;
+
+    /** The log is slow: one start is known, and the others are still on their way. */
+    @Test
+    void whatIsAboutToStartCountsAgainstTheLimits() {
+        log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
+        log.apply(new SetReplicationFactor(SERVERS));
+        PlacementScheduler desk = desk();
+        int most = SERVERS * OperationLimits.USUAL.changesPerServer();
+
+        look(desk);
+        assertThat(proposed).hasSize(most);
+        for (int known = 0; known < most; known++) {
+            Proposed next = proposed.get(known);
+            next.outcome.complete(log.apply(next.command));
+            desk.update(log.state(), nowMillis);
+            look(desk);
+            assertThat(proposed).as("%d known", known + 1).hasSize(most);
+        }
+        assertThat(log.state().operations().running()).hasSize(most);
+    }
+
+    /** The fear: a shard that lost its files on several servers can have no repair begun, and nothing is evened out meanwhile. */
+    @Test
+    void evensOutAlthoughAShardWithoutLeaderCannotBeMended() {
+        log = new Clusters.Log().placed(Clusters.founding(4, 12, 3));
+        log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
+        log.apply(Clusters.register(5));
+        log.apply(new MarkServer(Clusters.server(5), ServerState.JOINING, ServerState.ACTIVE));
+        ill = new ShardId(1);
+        PlacementScheduler desk = desk();
+
+        for (int i = 0; i < 5; i++) {
+            look(desk);
+        }
+        assertThat(proposed).as("it may have one any moment").isEmpty();
+
+        for (int i = 0; i < 5; i++) {
+            look(desk);
+        }
+        assertThat(proposed).isNotEmpty();
+    }
+
+    /** The fear: the dead one of three is replaced by a copy of the wrong one of the other two, which wins by it. */
+    @Test
+    void leavesAShardAloneWhoseReplicasDiffer() {
+        log = new Clusters.Log().placed(Clusters.founding(4, 1, 3));
+        ShardId shard = new ShardId(1);
+        log.apply(new SettleLeaders(List.of(shard)));
+        apply(new MarkServer(record(shard).voters().get(2), ServerState.ACTIVE, ServerState.DOWN));
+        isContested = true;
+        PlacementScheduler desk = desk();
+
+        look(desk);
+        look(desk);
+        assertThat(proposed).isEmpty();
+
+        isContested = false;
+        look(desk);
+        assertThat(proposed).hasSize(1);
+    }
+
+    /** The fear: an operator cancels a move, a server dies, and the shard has a replica less for five minutes. */
+    @Test
+    void repairsAShardWhoseMoveWasCancelled() {
+        log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+        ShardId shard = new ShardId(1);
+        apply(new SettleLeaders(List.of(shard)));
+        PlacementScheduler desk = desk();
+        apply(new DrainServer(Clusters.server(3), true));
+        apply(Clusters.start(OperationKind.MOVE_REPLICA, 1, 3, 5));
+        apply(new CancelOperation(1));
+        desk.update(log.state(), nowMillis);
+        look(desk);
+        look(desk);
+        assertThat(proposed).as("the move does not begin again").isEmpty();
+
+        apply(new MarkServer(Clusters.server(4), ServerState.ACTIVE, ServerState.DOWN));
+        desk.update(log.state(), nowMillis);
+        look(desk);
+
+        assertThat(proposed).hasSize(1);
+    }
+
+    /** The fear: once it is a voter again, what it has of the former incarnation stays there for ever. */
+    @Test
+    void givesNoReplicaToAServerThatStillHasOneOfTheFormerIncarnation() {
+        log = new Clusters.Log().placed(Clusters.founding(2, 1, 2));
+        ShardId shard = new ShardId(1);
+        ShardRecord lost = record(shard);
+        ServerId other = lost.voters().get(1);
+        apply(new RecoverShard(shard, lost.voters().get(0), lost.group(), new GroupId(new UUID(7, 7)), ""));
+        apply(new SettleLeaders(List.of(shard)));
+        PendingDeletion ordered =
+                Objects.requireNonNull(log.state().operations().cleaning(shard, other));
+        apply(new ConfirmDeletion(shard, other, ordered.epoch()));
+        PlacementScheduler desk = desk();
+        reportsFormer(other, lost.group(), LedgerState.LEDGER_STATE_MEMBER, 2);
+
+        look(desk);
+        look(desk);
+        assertThat(proposed).isEmpty();
+
+        reportsFormer(other, lost.group(), LedgerState.LEDGER_STATE_REMOVED, 3);
+        look(desk);
+        assertThat(proposed).hasSize(1);
+    }
+
+    private void apply(ClusterCommand command) {
+        assertThat(log.apply(command).refusal()).isNull();
+    }
+
+    private ShardRecord record(ShardId shard) {
+        return Objects.requireNonNull(log.state().shards().get(shard)).record();
+    }
+
+    private void reportsFormer(ServerId server, GroupId former, LedgerState ledger, long sequence) {
+        HeartbeatCache.Reception unused = fleet.receive(
+                server,
+                heartbeat(server).toBuilder()
+                        .setSequence(sequence)
+                        .addReplicas(ReplicaReport.newBuilder()
+                                .setShard(1)
+                                .setGroupId(IdMessages.toBytes(former))
+                                .setLedgerState(ledger))
+                        .build());
+    }
+
+    private ReplicaFaults faultsOf(ManagedShard shard) {
+        return shard.record().id().equals(ill)
+                ? new ReplicaFaults(Set.of(), Set.of(shard.record().voters().get(2)), false)
+                : new ReplicaFaults(Set.of(), Set.of(), isContested);
+    }
+
+    private PlacementScheduler desk() {
+        List<ServerId> servers = List.copyOf(log.state().servers().keySet());
+        detector.lead(servers, List.of());
+        for (ServerId server : servers) {
+            HeartbeatCache.Reception unused = fleet.receive(server, heartbeat(server));
+            detector.heard(server);
+        }
+        InFlightProposals proposals = new InFlightProposals(
+                Clusters.Log.TERM,
+                (command, term) -> {
+                    Proposed next = new Proposed(command, new CompletableFuture<>());
+                    proposed.add(next);
+                    return next.outcome;
+                },
+                Runnable::run,
+                news -> {});
+        return new PlacementScheduler(
+                fleet,
+                new ShardObserver(fleet, detector::isHeard, (voter, of) -> true),
+                detector,
+                SETTINGS,
+                log.state(),
+                proposals,
+                this::faultsOf);
+    }
+
+    private void look(PlacementScheduler desk) {
+        nowMillis += 10_000;
+        desk.tick(nowMillis);
+    }
+
+    private HeartbeatRequest heartbeat(ServerId server) {
+        HeartbeatRequest.Builder heartbeat = HeartbeatRequest.newBuilder()
+                .setServerId(server.value())
+                .setBootId(1)
+                .setSequence(1);
+        for (ManagedShard shard : log.state().shards().values()) {
+            List<ServerId> voters = shard.record().voters();
+            if (voters.contains(server)) {
+                ReplicaReport.Builder report = ReplicaReport.newBuilder()
+                        .setShard(shard.record().id().value())
+                        .setGroupId(IdMessages.toBytes(shard.record().group()))
+                        .setLedgerState(LedgerState.LEDGER_STATE_MEMBER)
+                        .setLifeCycle("RUNNING")
+                        .setTerm(1)
+                        .setLeaderReady(voters.get(0).equals(server)
+                                && !shard.record().id().equals(ill))
+                        .setConfigurationCommitted(true);
+                voters.forEach(voter -> report.addVoters(voter.value()));
+                heartbeat.addReplicas(report);
+            }
+        }
+        return heartbeat.build();
+    }
+}

@@ -1,0 +1,119 @@
+package io.ringkv.manager.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.id.ManagerId;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.membership.roster.GroupObservation;
+import io.ringkv.manager.membership.roster.ManagerRoster;
+import io.ringkv.manager.membership.roster.MemberProgress;
+import io.ringkv.manager.membership.roster.RosterLimits;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** What a leading manager does about members without being asked. */
+class MembershipControllerTest {
+
+    private static final ManagerId SELF = new ManagerId(1);
+    private static final List<ManagerRecord> MEMBERS = LongStream.rangeClosed(1, 3)
+            .mapToObj(number -> new ManagerRecord(
+                    new ManagerId(number), "m" + number, "h:1" + number, "h:2" + number, "h:3" + number))
+            .toList();
+
+    private final FakeGroup group = new FakeGroup();
+    private final MembershipController duties = new MembershipController(
+            7,
+            SELF,
+            RosterLimits.USUAL,
+            200,
+            group,
+            (manager, act) -> CompletableFuture.completedFuture(null),
+            (command, term) -> CompletableFuture.completedFuture(null),
+            Runnable::run,
+            Map::of);
+
+    /** The fear: Raft has forgotten a voter, nobody sends it anything, and the next death leaves no majority. */
+    @Test
+    void stepsDownWhenItSendsItsLogToFewerThanAllVotersTwiceInARow() {
+        look(2, 3);
+        look(2);
+        look(2, 3);
+        look(2);
+        assertThat(group.stepDowns)
+                .as("once may be a change that is just being made")
+                .isZero();
+
+        look(2);
+        assertThat(group.stepDowns).isEqualTo(1);
+    }
+
+    /** The fear: no server can reach it, so nothing is repaired, and in the end all are taken for dead. */
+    @Test
+    void letsAnotherLeadNowAndThenWhenNoServerReachesIt() {
+        group.mayTransfer = true;
+        look(2, 3);
+        duties.giveWay();
+        duties.giveWay();
+        assertThat(group.transfers).containsExactly(new ManagerId(2));
+
+        for (int i = 0; i < RosterLimits.USUAL.replaceAfterMillis() / 200; i++) {
+            look(2, 3);
+        }
+        duties.giveWay();
+        assertThat(group.transfers)
+                .as("the first one did not take it")
+                .containsExactly(new ManagerId(2), new ManagerId(3));
+    }
+
+    private void look(long... followers) {
+        Map<ManagerId, MemberProgress> others = new TreeMap<>();
+        for (long follower : followers) {
+            others.put(new ManagerId(follower), new MemberProgress(100, 0));
+        }
+        Set<ManagerId> voters = Set.of(SELF, new ManagerId(2), new ManagerId(3));
+        group.seen = new GroupObservation(true, 7, SELF, voters, false, null, others);
+        duties.tick(200, new ManagerRoster(MEMBERS, List.of(), 3, 0, null, List.of()));
+    }
+
+    private static final class FakeGroup implements MemberGroup {
+        private GroupObservation seen = new GroupObservation(false, 0, SELF, Set.of(), false, null, Map.of());
+        private int stepDowns;
+        private final List<ManagerId> transfers = new ArrayList<>();
+        private boolean mayTransfer;
+
+        @Override
+        public GroupObservation sighting() {
+            return seen;
+        }
+
+        @Override
+        public CompletionStage<Void> transferLeadership(ManagerId to) {
+            assertThat(mayTransfer).isTrue();
+            transfers.add(to);
+            return new CompletableFuture<>();
+        }
+
+        @Override
+        public CompletionStage<Void> addVoter(ManagerRecord manager, Set<ManagerId> expected) {
+            throw new AssertionError("nothing is to be changed");
+        }
+
+        @Override
+        public CompletionStage<Void> removeVoter(ManagerId manager, Set<ManagerId> expected) {
+            throw new AssertionError("nothing is to be changed");
+        }
+
+        @Override
+        public CompletionStage<Void> stepDown() {
+            stepDowns++;
+            return new CompletableFuture<>();
+        }
+    }
+}

@@ -1,0 +1,87 @@
+package io.ringkv.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.app.CommandCall;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Some minutes of all workloads under all faults that this machine permits, on processes, with another seed each time: what
+ * no list of cases has.
+ */
+@EnabledOnOs(OS.LINUX)
+final class CrossSectionIT {
+    private static final String TIME = "180s";
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    @SuppressWarnings("NullAway.Init") // set by JUnit
+    private Path directory;
+
+    private final ByteArrayOutputStream out = new ByteArrayOutputStream();
+    private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+
+    @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void everyPromiseIsKeptUnderEveryFault() throws IOException {
+        long seed = Long.getLong("ringkv.seed", System.currentTimeMillis());
+        System.out.println("scripts/ringkv lab run --workload mixed --nemesis all --time " + TIME + " --seed " + seed);
+        Path run = directory.resolve("run");
+
+        int code = CommandCall.run(
+                out,
+                err,
+                System.getenv(),
+                "lab",
+                "run",
+                "--workload",
+                "mixed",
+                "--nemesis",
+                "all",
+                "--time",
+                TIME,
+                "--seed",
+                Long.toString(seed),
+                "--out",
+                run.toString());
+
+        System.out.println(out.toString(StandardCharsets.UTF_8));
+        assertThat(code)
+                .as(() -> err.toString(StandardCharsets.UTF_8) + logs(run))
+                .isZero();
+    }
+
+    /** What is needed to understand a failure where nothing but the output is left. */
+    private static String logs(Path run) {
+        try (var files = Files.walk(run)) {
+            return files.filter(file -> file.endsWith("log") || file.endsWith("cluster.log"))
+                    .sorted()
+                    .map(CrossSectionIT::end)
+                    .collect(Collectors.joining());
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    private static String end(Path log) {
+        try (var lines = Files.lines(log)) {
+            return "\n--- " + log + "\n"
+                    + lines.filter(line ->
+                                    line.contains(" WARN ") || line.contains(" ERROR ") || line.contains("cluster:"))
+                            .collect(Collectors.joining("\n"));
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+}

@@ -1,0 +1,31 @@
+package io.ringkv.lab;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.lab.run.RunResult;
+import io.ringkv.lab.sabotage.Sabotage;
+import io.ringkv.testing.lab.check.CheckResult;
+import io.ringkv.testing.lab.check.Verdict;
+import java.time.Duration;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * What the lab is worth: it sees what is wrong. These need no faults, so that they are seen in some seconds; {@link
+ * AllSabotagesIT} has all.
+ */
+final class SabotageIT {
+    @ParameterizedTest
+    @EnumSource(
+            value = Sabotage.class,
+            names = {"NO_SESSION_TABLE", "CAS_WITHOUT_REVISION", "HALF_BATCH", "SKIPPED_PAGE"})
+    void isSeen(Sabotage sabotage) throws Exception {
+        RunResult result = new SabotagedRun(sabotage).quietly(Duration.ofSeconds(3));
+
+        assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.VIOLATED);
+        assertThat(result.checks())
+                .filteredOn(check -> check.verdict() == Verdict.VIOLATED)
+                .flatExtracting(CheckResult::violations)
+                .allSatisfy(violation -> assertThat(violation.window()).isNotEmpty());
+    }
+}

@@ -1,0 +1,46 @@
+package io.ringkv.testing.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.BuildVersion;
+import io.ringkv.common.SourceTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+
+/** The Java that documents show is code which compiles and runs. */
+final class ClientGuideTest {
+    private static final Path ROOT = SourceTree.ROOT;
+    private static final Path GUIDE = ROOT.resolve("docs/client.md");
+    private static final Path TESTING = ROOT.resolve("docs/testing.md");
+    private static final Path README = ROOT.resolve("README.md");
+    private static final String EXAMPLE = "ClientExample.java";
+
+    @Test
+    void guideShowsTheExampleAsItIs() throws IOException {
+        assertThat(CodeRegions.shownIn(GUIDE))
+                .containsExactlyInAnyOrderElementsOf(CodeRegions.of(EXAMPLE).values());
+    }
+
+    @Test
+    void readmeShowsTheExampleAsItIs() throws IOException {
+        assertThat(CodeRegions.shownIn(README))
+                .isSubsetOf(CodeRegions.of(EXAMPLE).values())
+                .isNotEmpty();
+    }
+
+    @Test
+    void guideToTestingShowsATestAsItIs() throws IOException {
+        assertThat(CodeRegions.shownIn(TESTING))
+                .containsExactlyInAnyOrderElementsOf(
+                        CodeRegions.of("SeatsIT.java").values());
+    }
+
+    @Test
+    void guidesNameTheVersionOfThisBuild() throws IOException {
+        String version = "<version>" + BuildVersion.current() + "</version>";
+        assertThat(Files.readString(GUIDE)).contains(version);
+        assertThat(Files.readString(TESTING)).contains(version);
+    }
+}

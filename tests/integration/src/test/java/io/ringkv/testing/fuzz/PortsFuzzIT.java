@@ -1,0 +1,231 @@
+package io.ringkv.testing.fuzz;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Descriptors.Descriptor;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServiceDescriptor;
+import io.grpc.StatusRuntimeException;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.grpc.stub.ClientCalls;
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.rpc.AdminGrpc;
+import io.ringkv.rpc.ClusterGrpc;
+import io.ringkv.rpc.CoordinationGrpc;
+import io.ringkv.rpc.KvGrpc;
+import io.ringkv.rpc.ManagerGrpc;
+import io.ringkv.rpc.support.Channels;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.FailureStatus;
+import io.ringkv.rpc.support.HostPort;
+import io.ringkv.server.proto.PeerGrpc;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Whatever message a door of a server or manager gets, it answers, or refuses with a code that means something; nobody else
+ * notices. Every unary method of every service is called at every door, offered there or not, and now and then one that answers
+ * with a stream.
+ *
+ * <p>At the Raft ports those of Ratis are called instead, with messages that may be damaged besides. Ratis answers them as it
+ * likes, or not at all; what counts is that the process lives on.
+ */
+final class PortsFuzzIT {
+    private static final int ROUNDS = 60;
+    private static final Duration SOAK = Duration.ofMinutes(Long.getLong("ringkv.fuzz.minutes", 5));
+    private static final int PATIENCE_MILLIS = 300;
+    /** Ratis leaves some calls unanswered, and a stream may wait. */
+    private static final int RAW_PATIENCE_MILLIS = 50;
+
+    private static final List<ServiceDescriptor> SERVICES = List.of(
+            KvGrpc.getServiceDescriptor(),
+            ClusterGrpc.getServiceDescriptor(),
+            ManagerGrpc.getServiceDescriptor(),
+            CoordinationGrpc.getServiceDescriptor(),
+            PeerGrpc.getServiceDescriptor(),
+            AdminGrpc.getServiceDescriptor());
+    private static final List<RatisMethod> RATIS = RatisMethod.all();
+
+    private record Door(String name, boolean isRaft, ManagedChannel channel) {}
+
+    @Test
+    void answersAnyMessageAndServesOthers() {
+        long seed = firstSeed();
+        withCluster(seed, (doors, cluster) -> {
+            for (int round = 0; round < ROUNDS; round++) {
+                callAll(doors, cluster, seed + round);
+            }
+        });
+    }
+
+    @Test
+    @Tag("soak")
+    @Timeout(value = 365, unit = TimeUnit.DAYS) // it ends by itself, when it was told to
+    void answersAnyMessageForAsLongAsIsWanted() {
+        long end = System.nanoTime() + SOAK.toNanos();
+        long first = firstSeed();
+        withCluster(first, (doors, cluster) -> {
+            for (long seed = first; System.nanoTime() - end < 0; seed++) {
+                callAll(doors, cluster, seed);
+            }
+        });
+    }
+
+    private static long firstSeed() {
+        return Long.getLong("ringkv.seed", System.nanoTime());
+    }
+
+    private interface Play {
+        void run(List<Door> doors, ByteString cluster);
+    }
+
+    private static void withCluster(long seed, Play play) {
+        EmbeddedClusterOptions options =
+                EmbeddedClusterOptions.ofServers(3).withManagers(1).withShards(1);
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(options);
+                EventLoops loops = EventLoops.start(1, "fuzz")) {
+            cluster.client().blocking().put(Bytes.utf8("key"), Bytes.utf8("value"));
+            List<Door> doors = new ArrayList<>();
+            var server = cluster.server("s1");
+            var manager = cluster.manager("m1").self();
+            for (String address : List.of(
+                    server.addresses().client(),
+                    server.addresses().peer(),
+                    server.addresses().raft(),
+                    manager.clientAddress(),
+                    manager.peerAddress(),
+                    manager.raftAddress())) {
+                boolean isRaft = address.equals(server.addresses().raft()) || address.equals(manager.raftAddress());
+                doors.add(new Door(address, isRaft, Channels.open(HostPort.parse(address), loops, loops.group())));
+            }
+            play.run(doors, IdMessages.toBytes(Objects.requireNonNull(server.clusterId(), "cluster")));
+
+            doors.forEach(door -> door.channel().shutdownNow());
+            assertThat(server.failure()).as("seeds from %d on", seed).isNotDone();
+            assertThat(cluster.client().blocking().get(Bytes.utf8("key")).value())
+                    .contains(Bytes.utf8("value"));
+            cluster.awaitReady(Duration.ofSeconds(30));
+        }
+    }
+
+    private static void callAll(List<Door> doors, ByteString cluster, long seed) {
+        SplittableRandom random = new SplittableRandom(seed);
+        // They take the longest.
+        List<Door> raft = doors.stream().filter(Door::isRaft).toList();
+        callRatis(raft.get(random.nextInt(raft.size())), random);
+        callStreaming(doors.get(random.nextInt(doors.size())), random, cluster);
+        for (Door door : doors) {
+            if (door.isRaft()) {
+                continue;
+            }
+            for (ServiceDescriptor service : SERVICES) {
+                for (MethodDescriptor<?, ?> method : service.getMethods()) {
+                    if (method.getType() == MethodType.UNARY) {
+                        // A proper order to remove servers would be obeyed.
+                        boolean orders = method.getFullMethodName()
+                                .equals(AdminGrpc.getChangeMethod().getFullMethodName());
+                        ByteString known = orders ? ByteString.copyFrom(new byte[16]) : cluster;
+                        call(door, method, new RandomMessages(random, known), seed);
+                    }
+                }
+            }
+        }
+    }
+
+    /** What answers with a stream may go on answering: what counts is that the process lives on. */
+    private static void callStreaming(Door door, SplittableRandom random, ByteString cluster) {
+        List<MethodDescriptor<?, ?>> streaming = SERVICES.stream()
+                .<MethodDescriptor<?, ?>>flatMap(service -> service.getMethods().stream())
+                .filter(method -> method.getType() != MethodType.UNARY)
+                .toList();
+        MethodDescriptor<?, ?> method = streaming.get(random.nextInt(streaming.size()));
+        byte[] message = new RandomMessages(random, cluster).of(inputOf(method)).toByteArray();
+        callRaw(door, method.getFullMethodName(), random.nextBoolean() ? message : Mutations.of(message, random));
+    }
+
+    private static Descriptor inputOf(MethodDescriptor<?, ?> method) {
+        ProtoMethodDescriptorSupplier schema =
+                (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
+        return schema.getMethodDescriptor().getInputType();
+    }
+
+    private static void callRatis(Door door, SplittableRandom random) {
+        // No group has this id: a proper message to a replica would be believed.
+        RandomMessages messages = new RandomMessages(random, ByteString.copyFrom(new byte[16]));
+        for (RatisMethod method : RATIS) {
+            byte[] message = messages.of(method.input()).toByteArray();
+            callRaw(door, method.name(), random.nextBoolean() ? message : Mutations.of(message, random));
+        }
+    }
+
+    private static void callRaw(Door door, String method, byte[] message) {
+        // A stream of one message looks the same on its way.
+        MethodDescriptor<byte[], byte[]> raw = MethodDescriptor.newBuilder(new RawMarshaller(), new RawMarshaller())
+                .setType(MethodType.UNARY)
+                .setFullMethodName(method)
+                .build();
+        try {
+            ClientCalls.blockingUnaryCall(
+                    door.channel(),
+                    raw,
+                    CallOptions.DEFAULT.withDeadlineAfter(RAW_PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
+                    message);
+        } catch (StatusRuntimeException e) {
+            // What counts is that the server takes the next one.
+        }
+    }
+
+    private static void call(Door door, MethodDescriptor<?, ?> method, RandomMessages messages, long seed) {
+        byte[] message = messages.of(inputOf(method)).toByteArray();
+        MethodDescriptor<byte[], byte[]> raw =
+                method.toBuilder(new RawMarshaller(), new RawMarshaller()).build();
+        try {
+            ClientCalls.blockingUnaryCall(
+                    door.channel(),
+                    raw,
+                    CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
+                    message);
+        } catch (StatusRuntimeException e) {
+            RingKvException refusal = FailureStatus.toException(e);
+            assertThat(refusal.code())
+                    .as("%s at %s, seed %d: %s", method.getFullMethodName(), door.name(), seed, refusal)
+                    .isNotEqualTo(ErrorCode.INTERNAL);
+        }
+    }
+
+    private static final class RawMarshaller implements MethodDescriptor.Marshaller<byte[]> {
+        @Override
+        public InputStream stream(byte[] value) {
+            return new ByteArrayInputStream(value);
+        }
+
+        @Override
+        public byte[] parse(InputStream stream) {
+            try {
+                return stream.readAllBytes();
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+}

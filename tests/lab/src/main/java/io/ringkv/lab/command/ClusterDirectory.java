@@ -1,0 +1,140 @@
+package io.ringkv.lab.command;
+
+import io.ringkv.cli.bench.MemberProcess;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.nemesis.Capability;
+import io.ringkv.lab.nemesis.MemberIds;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** What {@code scripts/cluster} wrote into the directory of a cluster. Immutable, but for who runs at the moment. */
+final class ClusterDirectory {
+    private static final int MOST_SERVERS = 8;
+
+    private final Path directory;
+    private final Map<String, String> settings;
+
+    private ClusterDirectory(Path directory, Map<String, String> settings) {
+        this.directory = directory;
+        this.settings = settings;
+    }
+
+    /**
+     * Reads it.
+     *
+     * @throws RingKvException NOT_FOUND if there is no cluster
+     */
+    static ClusterDirectory read(Path directory) {
+        Map<String, String> settings = new HashMap<>();
+        try {
+            for (String line : Files.readAllLines(directory.resolve("cluster.env"))) {
+                String[] parts = line.split("=", 2);
+                if (parts.length == 2) {
+                    settings.put(parts[0], parts[1]);
+                }
+            }
+        } catch (IOException e) {
+            throw new RingKvException(ErrorCode.NOT_FOUND, "There is no cluster in " + directory, e);
+        }
+        return new ClusterDirectory(directory, settings);
+    }
+
+    /** Addresses of its first servers and of all managers. */
+    String endpoints() {
+        int base = number("BASE_PORT");
+        List<String> addresses = new ArrayList<>();
+        for (int k = 0; k < Math.min(MOST_SERVERS, number("SERVERS")); k++) {
+            addresses.add(host(1 + k) + ":" + (base + 10 * k));
+        }
+        for (int k = 0; k < number("MANAGERS"); k++) {
+            addresses.add(host(121 + k) + ":" + (base + 1000 + 10 * k));
+        }
+        return String.join(",", addresses);
+    }
+
+    /** What it was made with. */
+    Set<Capability> abilities() {
+        Set<Capability> abilities = EnumSet.noneOf(Capability.class);
+        for (Capability ability : Capability.values()) {
+            String setting = ability == Capability.NETWORKS
+                    ? settings.getOrDefault("NETWORK", "")
+                    : settings.getOrDefault(ability.toString().toUpperCase(Locale.ROOT), "no");
+            if (!setting.isEmpty() && !setting.equals("no")) {
+                abilities.add(ability);
+            }
+        }
+        return abilities;
+    }
+
+    /**
+     * Who runs now.
+     *
+     * @throws RingKvException SAFETY_REFUSED if servers share processes, UNAVAILABLE if no server or no manager runs
+     */
+    MemberIds running() {
+        if (number("PER_JVM") > 1) {
+            throw new RingKvException(
+                    ErrorCode.SAFETY_REFUSED,
+                    "Faults are for clusters whose servers have a process each: scripts/cluster up --per-jvm 1");
+        }
+        List<String> servers = running("s");
+        List<String> managers = running("m");
+        if (servers.isEmpty() || managers.isEmpty()) {
+            throw new RingKvException(
+                    ErrorCode.UNAVAILABLE,
+                    "Of the cluster in " + directory + " run " + servers.size() + " servers and " + managers.size()
+                            + " managers");
+        }
+        int last = numbers("s").stream().mapToInt(Integer::intValue).max().orElse(0);
+        return new MemberIds(servers, managers, Math.max(last, number("SERVERS")) + 1);
+    }
+
+    private List<String> running(String prefix) {
+        return numbers(prefix).stream()
+                .map(number -> prefix + number)
+                .filter(this::isRunning)
+                .toList();
+    }
+
+    /** Of all members that have a directory, in order. */
+    private List<Integer> numbers(String prefix) {
+        try (Stream<Path> children = Files.list(directory)) {
+            return children.map(child -> String.valueOf(child.getFileName()))
+                    .filter(name -> name.matches(prefix + "\\d{1,6}"))
+                    .map(name -> Integer.valueOf(name.substring(prefix.length())))
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw new RingKvException(ErrorCode.NOT_FOUND, "The cluster in " + directory + " cannot be read", e);
+        }
+    }
+
+    private boolean isRunning(String id) {
+        return MemberProcess.running(directory.resolve(id)).isPresent();
+    }
+
+    /** As {@code host_of} in {@code scripts/lib/cluster-networks.sh} has it. */
+    private String host(int number) {
+        String network = settings.getOrDefault("NETWORK", "");
+        return network.isEmpty() ? "127.0.0.1" : "10.77." + network + "." + number;
+    }
+
+    private int number(String name) {
+        try {
+            return Integer.parseInt(settings.getOrDefault(name, ""));
+        } catch (NumberFormatException e) {
+            throw new RingKvException(
+                    ErrorCode.INPUT_MALFORMED, "cluster.env in " + directory + " has no number for " + name, e);
+        }
+    }
+}

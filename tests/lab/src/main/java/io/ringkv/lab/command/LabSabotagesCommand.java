@@ -1,0 +1,48 @@
+package io.ringkv.lab.command;
+
+import io.ringkv.cli.Console;
+import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.output.Table;
+import io.ringkv.lab.sabotage.Sabotage;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+
+/** {@code lab sabotages}. */
+@Command(
+        name = "sabotages",
+        description = "List the builds in which one thing is wrong, and what sees it.",
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv lab sabotages",
+            "  ringkv lab run --sabotage no-session-table     # ends with exit code 8"
+        })
+public final class LabSabotagesCommand extends RingKvTask {
+    @Override
+    protected int run(Console console) {
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            List<Object> sabotages = new ArrayList<>();
+            for (Sabotage sabotage : Sabotage.values()) {
+                Map<String, Object> described = new LinkedHashMap<>();
+                described.put("name", sabotage.toString());
+                described.put("description", sabotage.description());
+                described.put("seenBy", sabotage.run().toString());
+                sabotages.add(described);
+            }
+            document.put("sabotages", sabotages);
+            console.document(document);
+            return 0;
+        }
+        Table table = new Table("SABOTAGE", "WHAT IS WRONG", "SEEN BY");
+        for (Sabotage sabotage : Sabotage.values()) {
+            table.row(sabotage, sabotage.description(), sabotage.run());
+        }
+        console.table(table);
+        return 0;
+    }
+}

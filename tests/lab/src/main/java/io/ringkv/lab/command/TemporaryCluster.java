@@ -1,0 +1,122 @@
+package io.ringkv.lab.command;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.nemesis.Capability;
+import io.ringkv.lab.nemesis.ProcessCluster;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Starts the cluster that a run may break. Threading: stateless. */
+final class TemporaryCluster {
+    private static final int MANAGERS = 3;
+    private static final int LOWEST_PORT = 20_000;
+    private static final int HIGHEST_PORT = 30_000;
+    private static final int MANAGERS_OFFSET = 1_000;
+    private static final String HEAP = "512m";
+
+    private TemporaryCluster() {}
+
+    /** Number of its managers. */
+    static int managers() {
+        return MANAGERS;
+    }
+
+    /** The environment of its processes. */
+    static Map<String, String> settings(PlanDocument document, Map<String, String> environment) {
+        Map<String, String> settings = new TreeMap<>(environment);
+        settings.putIfAbsent("RINGKV_HEAP", HEAP);
+        // Each process is young, and there are more of them than processors: better code comes too late to be of use.
+        settings.putIfAbsent("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        if (!document.sabotage().isEmpty()) {
+            settings.put("CLUSTER_SERVER_COMMAND", "lab server --sabotage " + document.sabotage());
+        }
+        return settings;
+    }
+
+    /**
+     * Starts it below the directory of a run, and waits until it is ready.
+     *
+     * @param document says how many servers
+     * @param settings environment of the processes
+     * @throws RingKvException if it does not become so
+     */
+    static ProcessCluster start(
+            Path run, PlanDocument document, Set<Capability> abilities, Map<String, String> settings)
+            throws InterruptedException {
+        ProcessCluster cluster = new ProcessCluster(
+                script(settings), run.resolve("cluster").toAbsolutePath(), run.resolve("cluster.log"), settings);
+        try {
+            // Many servers share processes, but faults are for single ones.
+            List<String> more = document.schedule().isEmpty() ? List.of() : List.of("--per-jvm", "1");
+            cluster.up(document.servers(), MANAGERS, freePorts(document.servers()), abilities, more);
+            return cluster;
+        } catch (IOException e) {
+            cluster.close();
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The throw-away cluster did not start", e);
+        }
+    }
+
+    /** The script beside the launcher of this very software. */
+    static Path script(Map<String, String> environment) {
+        String home = environment.getOrDefault("RINGKV_HOME", "");
+        Path directory = home.isEmpty() ? homeOfThis() : Path.of(home);
+        Path script = directory == null ? null : directory.resolve("bin").resolve("cluster");
+        if (script == null || !Files.isExecutable(script)) {
+            throw new RingKvException(
+                    ErrorCode.NOT_FOUND,
+                    "There is no script bin/cluster beside the libraries; start the lab by scripts/ringkv");
+        }
+        return script;
+    }
+
+    private static @Nullable Path homeOfThis() {
+        try {
+            Path library = Path.of(TemporaryCluster.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
+            Path libraries = library.getParent();
+            return libraries == null ? null : libraries.getParent();
+        } catch (URISyntaxException e) {
+            return null;
+        }
+    }
+
+    private static int freePorts(int servers) {
+        int step = 10 * Math.max(servers, MANAGERS);
+        // Not always the same ones, so that runs beside each other seldom try the same.
+        int places = (HIGHEST_PORT - LOWEST_PORT) / step;
+        int first = (int) (ProcessHandle.current().pid() % places);
+        for (int i = 0; i < places; i++) {
+            int base = LOWEST_PORT + (first + i) % places * step;
+            if (areFree(base, 10 * servers) && areFree(base + MANAGERS_OFFSET, 10 * MANAGERS)) {
+                return base;
+            }
+        }
+        throw new RingKvException(
+                ErrorCode.PORT_IN_USE, "There are no free ports from " + LOWEST_PORT + " to " + HIGHEST_PORT);
+    }
+
+    private static boolean areFree(int base, int count) {
+        for (int port = base; port < base + count; port++) {
+            try (ServerSocket socket = new ServerSocket()) {
+                socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+            } catch (IOException taken) {
+                return false;
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,119 @@
+package io.ringkv.lab.nemesis;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+
+/** Turns faults of a schedule into what has to be done now. Used by one thread. */
+final class FaultActions {
+    /** A process whose disk fails does not know what is on it: it must end before long. */
+    private static final String ENDED_AFTER_SECONDS = "90";
+
+    private final ProcessCluster cluster;
+    private final Members members;
+    private final BooleanSupplier ended;
+    private final Rejoin rejoin;
+    private int newServers;
+
+    /**
+     * @param nextServer number of the first server that joins
+     * @param ended whether the load is over, so that what takes long is broken off
+     */
+    FaultActions(ProcessCluster cluster, Members members, int nextServer, BooleanSupplier ended) {
+        this.cluster = cluster;
+        this.members = members;
+        this.ended = ended;
+        this.rejoin = new Rejoin(cluster, members, ended);
+        this.newServers = nextServer;
+    }
+
+    /** Looks up who plays the role that the fault is for. */
+    FaultAction of(Fault fault) {
+        List<String> ids = members.ids(fault);
+        return switch (fault.kind()) {
+            case KILL -> onProcesses(fault, ids, "start");
+            case STOP -> new ForcedExit(cluster, ids, joined("stop", ids));
+            case PAUSE -> onProcesses(fault, ids, "resume");
+            case PARTITION -> partition(fault, ids.get(0));
+            case SLOW, LOSSY -> {
+                List<String> words = joined(fault.variant(), ids);
+                yield new CommandFault(cluster, words, joined(fault.kind().toString(), words), List.of("mend"));
+            }
+            case RESTART -> new RollingRestart(cluster, members, ended);
+            case MOVE -> {
+                // A server without which there are too few for all replicas cannot be emptied of them.
+                boolean leadersOnly = fault.variant().equals("leaders") || !members.canSpareAServer();
+                yield new DrainAndUndrain(members, ids.get(0), leadersOnly);
+            }
+            case CHURN ->
+                fault.variant().equals("join")
+                        ? new JoinAndRemove(cluster, members, newServers++, ended)
+                        : new CommandFault(cluster, joined("crash", ids), joined("kill", ids), joined("start", ids));
+            case LATE -> new LateInstructions(cluster, members, ids.get(0), fault, ended);
+            case WIPE -> new Wipe(cluster, rejoin, ids.get(0));
+            case STARVE -> starve(fault, ids);
+            case DISK_FULL -> new DiskFull(cluster, members, ids.get(0), fault.variant());
+            case SLOW_DISK ->
+                new CommandFault(
+                        cluster,
+                        joined(fault.variant(), ids),
+                        joined("sync", joined(fault.variant(), ids)),
+                        joined("sync", joined("0", ids)));
+            case DISK_ERROR ->
+                new ForcedExit(
+                        cluster, ids, joined("fail-disk", joined("--timeout", joined(ENDED_AFTER_SECONDS, ids))));
+            case CORRUPT -> new Corruption(cluster, rejoin, ids.get(0), fault);
+            case CLOCK ->
+                new CommandFault(
+                        cluster,
+                        joined(fault.variant(), ids),
+                        joined("clock", joined(fault.variant(), ids)),
+                        joined("clock", joined("+0", ids)));
+            case POWER -> {
+                List<String> off = fault.variant().equals("all") ? everybody() : ids;
+                yield new CommandFault(cluster, off, joined("power-off", off), joined("start", off));
+            }
+        };
+    }
+
+    /** Without new servers that have been removed since: they would refuse to start. */
+    private List<String> everybody() {
+        List<String> all = new ArrayList<>(members.managers());
+        all.addAll(members.servers());
+        return all;
+    }
+
+    private FaultAction starve(Fault fault, List<String> ids) {
+        String seconds = Long.toString(Math.max(1, fault.lengthMillis() / 1_000));
+        return new CommandFault(
+                cluster,
+                joined(fault.variant(), ids),
+                joined("starve", joined(fault.variant(), joined(seconds, ids))),
+                joined("resume", ids));
+    }
+
+    private FaultAction onProcesses(Fault fault, List<String> ids, String undo) {
+        return new CommandFault(cluster, ids, joined(fault.kind().toString(), ids), joined(undo, ids));
+    }
+
+    private FaultAction partition(Fault fault, String chosen) {
+        if (fault.variant().equals(Partition.SWIZZLE.toString())) {
+            return new Swizzle(cluster, members, chosen, fault.choice());
+        }
+        // Of three servers each is the neighbour of both others.
+        boolean isNoRing = members.servers().size() <= 3 && fault.variant().equals(Partition.RING.toString());
+        Partition partition = isNoRing ? Partition.MINORITY : Partition.named(fault.variant());
+        List<Link> links = partition.links(members.servers(), members.managers(), chosen, fault.choice());
+        return new CommandFault(
+                cluster,
+                List.of(partition.toString(), chosen),
+                joined("cut", links.stream().map(Link::toString).toList()),
+                List.of("mend"));
+    }
+
+    private static List<String> joined(String first, List<String> rest) {
+        List<String> all = new ArrayList<>(List.of(first));
+        all.addAll(rest);
+        return all;
+    }
+}

@@ -1,0 +1,104 @@
+package io.ringkv.lab.nemesis;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+
+/**
+ * Makes schedules: one fault at a time, each undone before the next, with time between for the cluster to recover, and
+ * some at the end. What can be done in several ways is done in all of them before any comes again. The same seed gives the
+ * same schedule. Pure.
+ */
+public final class FaultSchedule {
+    private static final long FIRST_MILLIS = 2_000;
+    private static final long QUIET_AT_END_MILLIS = 3_000;
+    private static final long QUIET_MIN_MILLIS = 1_500;
+    private static final long QUIET_SPREAD_MILLIS = 4_000;
+    private static final long LONG_RUN_MILLIS = 300_000;
+    private static final int LONG_PAUSE_ONE_IN = 8;
+
+    private FaultSchedule() {}
+
+    /**
+     * A schedule.
+     *
+     * @param kinds what may happen
+     * @param timeMillis length of the load
+     */
+    public static List<Fault> plan(List<FaultKind> kinds, long seed, long timeMillis) {
+        return plan(kinds, EnumSet.allOf(Target.class), seed, timeMillis, 0);
+    }
+
+    /**
+     * A schedule that spares some.
+     *
+     * @param named what may happen; kinds that meet none of the targets do not
+     * @param targets who may be met
+     * @param timeMillis length of the load
+     * @param faultMillis how long each fault lasts; 0 = as chance and its kind decide
+     */
+    public static List<Fault> plan(
+            List<FaultKind> named, Set<Target> targets, long seed, long timeMillis, long faultMillis) {
+        List<FaultKind> kinds = named.stream()
+                .filter(kind -> !Collections.disjoint(kind.targets(), targets))
+                .toList();
+        List<Fault> faults = new ArrayList<>();
+        if (kinds.isEmpty()) {
+            return faults;
+        }
+        SplittableRandom random = new SplittableRandom(seed);
+        Map<FaultKind, ShuffledCycle<Target>> targetsOf = new EnumMap<>(FaultKind.class);
+        Map<FaultKind, ShuffledCycle<String>> variantsOf = new EnumMap<>(FaultKind.class);
+        long at = FIRST_MILLIS + random.nextLong(QUIET_MIN_MILLIS);
+        int turn = random.nextInt(kinds.size());
+        while (true) {
+            // In turn, so that each kind gets its share in a short run too.
+            FaultKind kind = kinds.get(turn++ % kinds.size());
+            Target target = targetsOf
+                    .computeIfAbsent(kind, key -> new ShuffledCycle<>(weighted(key, targets)))
+                    .draw(random);
+            long end = at + (faultMillis > 0 ? faultMillis : length(kind, target, timeMillis, random));
+            if (end > timeMillis - QUIET_AT_END_MILLIS) {
+                return List.copyOf(faults);
+            }
+            String variant = variantsOf
+                    .computeIfAbsent(
+                            kind, key -> new ShuffledCycle<>(key.variants().isEmpty() ? List.of("") : key.variants()))
+                    .draw(random);
+            faults.add(new Fault(kind, variant, target, random.nextInt(1_000), at, end));
+            at = end + QUIET_MIN_MILLIS + random.nextLong(QUIET_SPREAD_MILLIS);
+        }
+    }
+
+    /** Each as often as its weight says. */
+    private static List<Target> weighted(FaultKind kind, Set<Target> targets) {
+        return kind.targets().stream()
+                .filter(targets::contains)
+                .flatMap(target -> Collections.nCopies(target.weight(), target).stream())
+                .toList();
+    }
+
+    /** What takes as long as it takes, such as a rolling restart, moves all that follows. */
+    private static long length(FaultKind kind, Target target, long timeMillis, SplittableRandom random) {
+        return switch (kind) {
+            case PAUSE -> 1_000 + random.nextLong(pauseSpread(timeMillis, random));
+            case KILL, STOP, POWER, DISK_ERROR -> target == Target.ALL_SERVERS ? 500 : 1_000 + random.nextLong(5_000);
+            case PARTITION, SLOW, LOSSY, SLOW_DISK, CLOCK -> 1_000 + random.nextLong(11_000);
+            case MOVE, STARVE, DISK_FULL -> 3_000 + random.nextLong(7_000);
+            case CHURN -> 11_000 + random.nextLong(7_000);
+            case RESTART, LATE -> 5_000;
+            case WIPE, CORRUPT -> 1_000;
+        };
+    }
+
+    /** In a long run some stand still for so long that they are replaced meanwhile, and all that they know is old. */
+    private static long pauseSpread(long timeMillis, SplittableRandom random) {
+        boolean mayBeLong = timeMillis >= LONG_RUN_MILLIS && random.nextInt(LONG_PAUSE_ONE_IN) == 0;
+        return mayBeLong ? 59_000 : 11_000;
+    }
+}

@@ -1,0 +1,246 @@
+package io.ringkv.lab.nemesis;
+
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.ManagerStatus;
+import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.ServerState;
+import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.ShardRecord;
+import io.ringkv.rpc.ShardStatus;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Finds out who plays which role now. Used by one thread. */
+final class Members {
+    private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+    private static final Duration LONG_PATIENCE = Duration.ofSeconds(60);
+    private static final long POLL_MILLIS = 200;
+
+    private final RingKvClient client;
+    private final List<String> servers;
+    private final List<String> managers;
+    private long managersWanted;
+
+    Members(RingKvClient client, MemberIds ids) {
+        this.client = client;
+        this.servers = ids.servers();
+        this.managers = ids.managers();
+    }
+
+    /** Ids of all servers. */
+    List<String> servers() {
+        return servers;
+    }
+
+    /** Ids of all managers. */
+    List<String> managers() {
+        return managers;
+    }
+
+    /** Names of the members that a fault meets. Where a role cannot be found out, the choice decides. */
+    List<String> ids(Fault fault) {
+        return switch (fault.target()) {
+            case SERVER -> some(servers, 1, fault.choice());
+            case ALL_SERVERS -> servers;
+            case LEADER -> oneOf(servers, busiestLeader(), fault.choice());
+            case MANAGER_LEADER -> oneOf(managers, managerLeader(), fault.choice());
+            case MANAGER_MAJORITY -> some(managers, managers.size() / 2 + 1, fault.choice());
+        };
+    }
+
+    /** The one that plays the role, if it may be met. */
+    private static List<String> oneOf(List<String> all, @Nullable String name, int choice) {
+        return name != null && all.contains(name) ? List.of(name) : some(all, 1, choice);
+    }
+
+    private static List<String> some(List<String> all, int count, int first) {
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            names.add(all.get((first + i) % all.size()));
+        }
+        return names;
+    }
+
+    private @Nullable String busiestLeader() {
+        ClusterStatus status = status();
+        if (status == null) {
+            return null;
+        }
+        Map<Long, Integer> led = new HashMap<>();
+        for (ShardStatus shard : status.getShardsList()) {
+            led.merge(shard.getLeader(), 1, Integer::sum);
+        }
+        String busiest = null;
+        int most = 0;
+        for (ServerStatus server : status.getServersList()) {
+            int count = led.getOrDefault(server.getServer().getServerId(), 0);
+            if (count > most) {
+                most = count;
+                busiest = server.getServer().getLabel();
+            }
+        }
+        return busiest;
+    }
+
+    private @Nullable String managerLeader() {
+        ClusterStatus status = status();
+        return status == null
+                ? null
+                : status.getManagersList().stream()
+                        .filter(ManagerStatus::getLeader)
+                        .map(manager -> manager.getManager().getLabel())
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    private @Nullable ClusterStatus status() {
+        try {
+            return client.blocking().status(ReadOptions.defaults().withTimeout(PATIENCE));
+        } catch (RingKvException e) {
+            return null;
+        }
+    }
+
+    /**
+     * Asks the shard manager for a change, again while nobody answers.
+     *
+     * @throws IOException if it is refused, or nobody has answered for long
+     */
+    void change(ChangeRequest request) throws IOException, InterruptedException {
+        try {
+            client.admin().change(request, LONG_PATIENCE).get();
+        } catch (ExecutionException e) {
+            String reason = e.getCause() == null ? e.getMessage() : e.getCause().getMessage();
+            throw new IOException("refused: " + request.getChangeCase() + ": " + reason, e);
+        }
+    }
+
+    /** Asks the shard manager for a change; false if it is refused. */
+    boolean tryChange(ChangeRequest request) throws InterruptedException {
+        try {
+            change(request);
+            return true;
+        } catch (IOException refused) {
+            return false;
+        }
+    }
+
+    /** Whether each shard could have all of its replicas without one of the servers. */
+    boolean canSpareAServer() {
+        ClusterStatus status = status();
+        return status != null
+                && status.getServersList().stream()
+                                .filter(server -> server.getServer().getState() == ServerState.SERVER_STATE_ACTIVE)
+                                .count()
+                        > status.getReplicationFactor();
+    }
+
+    /** Whether a server holds nothing any more, nor is about to. */
+    boolean isEmpty(String label) {
+        ClusterStatus status = status();
+        if (status == null || !status.getComplete()) {
+            return false;
+        }
+        return idsOf(label, status)
+                .noneMatch(id -> status.getOperationsList().stream().anyMatch(operation -> operation.getTarget() == id)
+                        || shardsOf(id, status).findAny().isPresent());
+    }
+
+    /** Numbers of the shards of which a server has a replica; none if nobody says. */
+    List<Integer> shardsOf(String label) {
+        ClusterStatus status = status();
+        return status == null
+                ? List.of()
+                : idsOf(label, status).flatMap(id -> shardsOf(id, status)).toList();
+    }
+
+    private static Stream<Integer> shardsOf(long server, ClusterStatus status) {
+        return status.getShardsList().stream()
+                .map(ShardStatus::getRecord)
+                .filter(shard -> shard.getReplicasList().stream().anyMatch(replica -> replica.getServerId() == server))
+                .map(ShardRecord::getShard);
+    }
+
+    /** Servers that were removed keep their labels. */
+    private static Stream<Long> idsOf(String label, ClusterStatus status) {
+        return status.getServersList().stream()
+                .filter(server -> server.getServer().getLabel().equals(label))
+                .map(server -> server.getServer().getServerId());
+    }
+
+    /** What is under way; nothing if nobody says. */
+    List<OperationStatus> operations() {
+        ClusterStatus status = status();
+        return status == null ? List.of() : status.getOperationsList();
+    }
+
+    /** A question that may be asked again. */
+    interface Question {
+        boolean ask() throws IOException, InterruptedException;
+    }
+
+    /** Asks until the answer is yes; false if it is not within the time, or the run has ended. */
+    boolean await(Question question, Duration patience, BooleanSupplier ended)
+            throws IOException, InterruptedException {
+        long begin = System.nanoTime();
+        while (!question.ask()) {
+            if (ended.getAsBoolean() || System.nanoTime() - begin > patience.toNanos()) {
+                return false;
+            }
+            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+        }
+        return true;
+    }
+
+    /** Waits until nothing is missing; not longer than this, and not after the end of the run. False if something is then. */
+    boolean awaitWhole(Duration patience, BooleanSupplier ended) throws IOException, InterruptedException {
+        return await(() -> problem() == null, patience, ended);
+    }
+
+    /** Whether the managers' group has as many members as it ever had, and they answer. */
+    boolean haveAllManagers() {
+        ClusterStatus status = status();
+        if (status == null) {
+            return false;
+        }
+        List<ManagerStatus> voters = status.getManagersList().stream()
+                .filter(manager -> !manager.getStandby())
+                .toList();
+        managersWanted = Math.max(managersWanted, voters.size());
+        return voters.size() == managersWanted && voters.stream().allMatch(ManagerStatus::getReachable);
+    }
+
+    /** What keeps the cluster from being whole; null when nothing does. */
+    @Nullable
+    String problem() {
+        ClusterStatus status = status();
+        if (status == null || !status.getComplete()) {
+            return "no manager leads";
+        }
+        for (ShardStatus shard : status.getShardsList()) {
+            // Not as many as it has now: one that was lost leaves the shard before another comes.
+            int wanted =
+                    Math.max(status.getReplicationFactor(), shard.getRecord().getReplicasCount());
+            if (shard.getLeader() == 0 || shard.getHealthyReplicas() < wanted) {
+                return "shard " + shard.getRecord().getShard() + " has "
+                        + (shard.getLeader() == 0 ? "no" : "a") + " leader and " + shard.getHealthyReplicas() + " of "
+                        + wanted + " healthy replicas";
+            }
+        }
+        return null;
+    }
+}

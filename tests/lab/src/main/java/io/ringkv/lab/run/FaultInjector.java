@@ -1,0 +1,39 @@
+package io.ringkv.lab.run;
+
+import java.util.List;
+
+/** What is done to the cluster while a run goes on. */
+public interface FaultInjector {
+    /** Begins; returns at once. What is done is added to the record. */
+    void start(Recorder recorder);
+
+    /** Nothing more is begun, and what is under way is undone soon; returns at once. */
+    default void end() {}
+
+    /** Ends, and undoes what was done; returns when the cluster should be able to work again. */
+    void heal();
+
+    /** Ends, and undoes what was done, without waiting for the cluster to work again. */
+    default void breakOff() {}
+
+    /** Sentences on what could not be done, or undone, so far. With any, nobody can call the run good. Any thread. */
+    default List<String> troubles() {
+        return List.of();
+    }
+
+    /** Whether something stays broken and nothing more will be done, so that it is of no use to go on. Any thread. */
+    default boolean isStuck() {
+        return false;
+    }
+
+    /** Nothing. */
+    static FaultInjector none() {
+        return new FaultInjector() {
+            @Override
+            public void start(Recorder recorder) {}
+
+            @Override
+            public void heal() {}
+        };
+    }
+}

@@ -1,0 +1,274 @@
+package io.ringkv.lab.run;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.lab.workload.KeySpace;
+import io.ringkv.lab.workload.Workload;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.testing.lab.check.CheckResult;
+import io.ringkv.testing.lab.check.Checkers;
+import io.ringkv.testing.lab.history.History;
+import io.ringkv.testing.lab.history.Operation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One run: prepare, load while faults happen, heal, read what is left, and check. Used once, by one thread.
+ *
+ * <p>The callers live in this process; the cluster is wherever the endpoints are.
+ */
+public final class LabRun {
+    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration PATIENCE_AFTER_BREACH = Duration.ofSeconds(3);
+    private static final long MEAN_CUT_MILLIS = 500;
+    private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Why a load ended that somebody has ended. {@code scripts/faults/all} looks for it. */
+    private static final String TOLD = "it was told to";
+
+    private final String endpoints;
+    private final RunPlan plan;
+    private final RunListener listener;
+    private final FaultInjector disturbance;
+    private final UnaryOperator<RingKvClient> around;
+    private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+    private final CountDownLatch endWanted = new CountDownLatch(1);
+    /** End of the load, as planned until something ends it early. */
+    private long toNanos;
+
+    private long connectionsCut;
+    private final ReplicaWatch replicas = new ReplicaWatch();
+    private final List<String> doubts = new ArrayList<>();
+    private Duration patience = PATIENCE;
+    private String note = "";
+
+    /** @param disturbance what is done to the cluster meanwhile */
+    public LabRun(String endpoints, RunPlan plan, FaultInjector disturbance, RunListener listener) {
+        this(endpoints, plan, disturbance, listener, client -> client);
+    }
+
+    /** @param around what callers use instead of a client */
+    public LabRun(
+            String endpoints,
+            RunPlan plan,
+            FaultInjector disturbance,
+            RunListener listener,
+            UnaryOperator<RingKvClient> around) {
+        this.endpoints = endpoints;
+        this.plan = plan;
+        this.disturbance = disturbance;
+        this.listener = listener;
+        this.around = around;
+    }
+
+    /** Waits after the end only so long for the cluster to do what it must, not {@link #PATIENCE}. */
+    LabRun withPatience(Duration shorter) {
+        patience = shorter;
+        return this;
+    }
+
+    /**
+     * Runs it. Whatever happens after the beginning ends in a result.
+     *
+     * @throws RingKvException if the cluster cannot be used in the beginning
+     */
+    public RunResult run() throws InterruptedException {
+        Recorder recorder = new Recorder(plan.operationsMax());
+        int clientCount = plan.load().clients() + 1;
+        CuttableConnections connections = new CuttableConnections(clientCount, "lab-client");
+        try (EventLoops loops = connections.loops()) {
+            List<RingKvClient> clients = new ArrayList<>();
+            try {
+                for (int i = 0; i < clientCount; i++) {
+                    clients.add(around.apply(RingKvClient.connect(ClientOptions.builder()
+                            .endpoints(endpoints)
+                            .software("ringkv-lab")
+                            .meterRegistry(metrics)
+                            .eventLoops(loops)
+                            .build())));
+                }
+                return run(clients, connections, recorder);
+            } finally {
+                clients.forEach(RingKvClient::close);
+            }
+        }
+    }
+
+    private RunResult run(List<RingKvClient> clients, CuttableConnections connections, Recorder recorder)
+            throws InterruptedException {
+        ShardMap map = clients.get(0).blocking().shardMap();
+        KeySpace space = new KeySpace(plan.name());
+        Workload workload =
+                plan.workload().create(space, map, plan.keys(), plan.load().callers());
+        Load load = new Load(workload, plan.load(), clients, endpoints, recorder);
+        String unprepared = load.performAll(workload.firstCalls(), patience);
+        if (!unprepared.isEmpty()) {
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The cluster cannot be used: " + unprepared);
+        }
+        listener.begins(endWanted::countDown);
+        listener.say("load: " + plan.workload() + " by " + plan.load().callers() + " callers for "
+                + plan.time().toSeconds() + " s, on " + map.shards().size() + " shards");
+        long from = recorder.nowNanos();
+        toNanos = from + plan.time().toNanos();
+        disturbance.start(recorder);
+        LeaderWatch leaders = LeaderWatch.start(clients.get(0), recorder, replicas);
+        long quiet;
+        // The watch goes on while the cluster heals: that is when replicas come back, and when wrong ones are mended.
+        try (leaders) {
+            try {
+                perform(load, connections, recorder, from);
+            } finally {
+                quiet = recorder.nowNanos();
+                heal();
+            }
+        }
+        listener.say("comparing replicas");
+        ConvergenceWait agreeing =
+                new ConvergenceWait(clients.get(0), ConvergenceWait.Clock.of(recorder), replicas, space, patience);
+        doubt("The store takes no writes after the end: ", agreeing.writeToAllShards(map));
+        ReplicaFindings equality = agreeing.await(Math.max(quiet, recorder.lastFaultNanos()));
+        listener.say("reading what is left");
+        doubt("Not all that is left could be read: ", load.performAll(workload.lastCalls(), patience));
+        History history = recorder.history();
+        listener.recorded(history);
+        return result(
+                history,
+                space,
+                map,
+                from,
+                leaders.seen(),
+                equality,
+                load.counts().latencies());
+    }
+
+    /** Whatever goes wrong from the first operation on, what was recorded is still judged. */
+    private void doubt(String what, @Nullable String why) {
+        if (why == null || !why.isEmpty()) {
+            doubts.add(what + why);
+            listener.say(what + why);
+        }
+    }
+
+    private void perform(Load load, CuttableConnections connections, Recorder recorder, long from)
+            throws InterruptedException {
+        try (load) {
+            load.start();
+            try (@Nullable ConnectionCutter cutter = cutter(connections)) {
+                watch(load, recorder, from);
+                // What is broken now would only hold up the last operations.
+                disturbance.end();
+                connectionsCut = cutter == null ? 0 : cutter.cuts();
+            }
+        } catch (IllegalStateException e) {
+            doubt("The load did not end as it should: ", e.getMessage());
+        }
+        Throwable failure = load.failure();
+        if (failure != null) {
+            StackTraceElement[] trace = failure.getStackTrace();
+            doubt("A caller ended unexpectedly: ", failure + (trace.length == 0 ? "" : " at " + trace[0]));
+        }
+    }
+
+    private void heal() {
+        try {
+            if (replicas.hasSeenBreach()) {
+                // The verdict is certain; to wait for shards that may be gone would only put it off for minutes.
+                disturbance.breakOff();
+                patience = PATIENCE_AFTER_BREACH;
+            } else {
+                disturbance.heal();
+            }
+        } catch (RuntimeException e) {
+            doubt("The cluster did not heal: ", e.getMessage());
+        }
+        disturbance.troubles().forEach(trouble -> doubt("", trouble));
+    }
+
+    private @Nullable ConnectionCutter cutter(CuttableConnections connections) {
+        return plan.workload().cutsConnections()
+                ? ConnectionCutter.start(
+                        connections, new SplittableRandom(plan.load().seed()), MEAN_CUT_MILLIS)
+                : null;
+    }
+
+    /** Tells of every second until time is over, somebody wants the end, or nothing more can come of it. */
+    private void watch(Load load, Recorder recorder, long from) throws InterruptedException {
+        int number = 1;
+        while (recorder.nowNanos() < toNanos) {
+            long next = Math.min(toNanos, from + number * SECOND_NANOS);
+            String reason = TOLD;
+            if (!endWanted.await(next - recorder.nowNanos(), TimeUnit.NANOSECONDS)) {
+                listener.second(number++, load.counts().sinceLast());
+                reason = reasonToEnd(load, recorder);
+            }
+            if (!reason.isEmpty()) {
+                note = "ended after " + (number - 1) + " s: " + reason;
+                toNanos = Math.min(toNanos, recorder.nowNanos());
+            }
+        }
+    }
+
+    /** Why nothing more can come of it; empty if something can. */
+    private String reasonToEnd(Load load, Recorder recorder) {
+        if (recorder.isFull()) {
+            return plan.operationsMax() + " operations were recorded";
+        }
+        if (replicas.hasSeenBreach()) {
+            return "voters changed against the rules";
+        }
+        if (disturbance.isStuck()) {
+            return "the cluster could not be mended";
+        }
+        return load.failure() == null ? "" : "a caller was lost";
+    }
+
+    private RunResult result(
+            History history,
+            KeySpace space,
+            ShardMap map,
+            long from,
+            List<Leadership> leaders,
+            ReplicaFindings equality,
+            Histogram latencies) {
+        long to = toNanos;
+        listener.say("checking " + history.operations().size() + " operations");
+        Function<Operation, Optional<ShardId>> shardOf = operation -> space.shard(operation, map);
+        RunFigures figures = RunFigures.of(history, from, to, shardOf).withLatency(latencies);
+        Map<String, Failover> failovers = Failover.of(history, from, to, leaders, shardOf);
+        long begin = System.nanoTime();
+        List<CheckResult> checks = Checkers.check(history);
+        long checkMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begin);
+        double retries = metrics.find("ringkv_client_retries_total").counters().stream()
+                .mapToDouble(Counter::count)
+                .sum();
+        return new RunResult(
+                history,
+                from,
+                to,
+                figures,
+                failovers,
+                checks,
+                equality,
+                checkMillis,
+                leaders,
+                Math.round(retries),
+                connectionsCut,
+                note,
+                doubts);
+    }
+}

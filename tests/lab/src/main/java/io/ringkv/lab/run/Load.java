@@ -1,0 +1,144 @@
+package io.ringkv.lab.run;
+
+import io.ringkv.client.RingKvClient;
+import io.ringkv.lab.workload.Access;
+import io.ringkv.lab.workload.Call;
+import io.ringkv.lab.workload.Workload;
+import io.ringkv.testing.lab.history.Operation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+
+/** All callers of a run. {@link #close} stops them and waits for what they have under way. */
+public final class Load implements AutoCloseable {
+    private static final long RETRY_MILLIS = 200;
+    /** Some operations are processes, which take long to start where others get no time. */
+    private static final Duration LONGEST_DELAY = Duration.ofSeconds(60);
+
+    private final Workload workload;
+    private final LoadOptions options;
+    private final List<RingKvClient> clients;
+    private final String endpoints;
+    private final Recorder recorder;
+    private final LiveCounts counts = new LiveCounts();
+    private final AtomicBoolean stop = new AtomicBoolean();
+    private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    private final List<Thread> threads = new ArrayList<>();
+
+    /**
+     * @param clients as many as the options say, and behind them one that only reads; they belong to whoever made them
+     * @param endpoints where the store is
+     */
+    public Load(
+            Workload workload, LoadOptions options, List<RingKvClient> clients, String endpoints, Recorder recorder) {
+        this.workload = workload;
+        this.options = options;
+        this.clients = List.copyOf(clients);
+        this.endpoints = endpoints;
+        this.recorder = recorder;
+    }
+
+    /** What is going on now. */
+    public LiveCounts counts() {
+        return counts;
+    }
+
+    /** What ended a caller early, which is a defect of the lab or the client; null if nothing did. */
+    public @Nullable Throwable failure() {
+        return failure.get();
+    }
+
+    /**
+     * Does one operation after the other, each until it succeeds. When time is over, those that are left are tried once,
+     * as long as that does not take as much time again.
+     *
+     * @return what is left undone, in words; empty if nothing is
+     */
+    public String performAll(List<Call> calls, Duration patience) throws InterruptedException {
+        Caller caller = new Caller(access(0), recorder, new LiveCounts(), Pace.closedLoop());
+        long deadline = System.nanoTime() + patience.toNanos();
+        List<Operation> undone = new ArrayList<>();
+        int succeeded = 0;
+        for (Call call : calls) {
+            if (!undone.isEmpty() && System.nanoTime() - deadline > patience.toNanos()) {
+                break;
+            }
+            Operation done = caller.perform(call);
+            while (!done.succeeded() && System.nanoTime() - deadline < 0) {
+                TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+                done = caller.perform(call);
+            }
+            if (done.succeeded()) {
+                succeeded++;
+            } else {
+                undone.add(done);
+            }
+        }
+        return undone.isEmpty()
+                ? ""
+                : calls.size() - succeeded + " of " + calls.size() + " operations did not succeed within "
+                        + patience.toSeconds() + " s, first: " + undone.get(0);
+    }
+
+    /** Starts the callers. */
+    public void start() {
+        SplittableRandom seeds = new SplittableRandom(options.seed());
+        double rate = options.ratePerSecond();
+        long interval = rate == 0 ? 0 : Math.round(1e9 * options.callers() / rate);
+        long now = recorder.nowNanos();
+        for (int i = 0; i < options.callers(); i++) {
+            SplittableRandom random = seeds.split();
+            Pace pace =
+                    interval == 0 ? Pace.closedLoop() : Pace.every(interval, now + interval * i / options.callers());
+            Caller caller = new Caller(access(i), recorder, counts, pace);
+            int number = i;
+            Thread thread = new Thread(
+                    () -> {
+                        try {
+                            caller.run(workload.operator(number, random), stop::get);
+                        } catch (RuntimeException | Error e) {
+                            failure.compareAndSet(null, e);
+                        }
+                    },
+                    "lab-" + i);
+            thread.setDaemon(true);
+            threads.add(thread);
+        }
+        threads.forEach(Thread::start);
+    }
+
+    private Access access(int caller) {
+        RingKvClient client = clients.get(caller % options.clients());
+        return new Access(client, clients.get(options.clients()), clients, options.timeout(), endpoints);
+    }
+
+    /**
+     * Stops all callers; each first gets the outcome of what it has under way, within the time limit of operations.
+     *
+     * @throws IllegalStateException if one does not: what it does stays in the record as of unknown outcome
+     */
+    @Override
+    public void close() {
+        stop.set(true);
+        long deadline = System.nanoTime() + 2 * options.timeout().toNanos() + LONGEST_DELAY.toNanos();
+        for (Thread thread : threads) {
+            try {
+                thread.join(Math.max(1, TimeUnit.NANOSECONDS.toMillis(deadline - System.nanoTime())));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IllegalStateException("interrupted", e);
+            }
+        }
+        for (Thread thread : threads) {
+            if (thread.isAlive()) {
+                throw new IllegalStateException(
+                        thread.getName() + " does not end: an operation is far beyond its time limit");
+            }
+        }
+    }
+}

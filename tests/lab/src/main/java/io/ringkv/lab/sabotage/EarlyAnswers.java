@@ -1,0 +1,151 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.server.engine.EngineStats;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.LogOperationType;
+import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.replica.DivisionView;
+import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.EntryOutcome;
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** A server that answers writes as soon as its own replica was handed them, before others have them. */
+final class EarlyAnswers implements ServerParts {
+    @Override
+    public ReplicaHost replicas(ReplicaHost replicas) {
+        return new Host(replicas);
+    }
+
+    private static final class Host extends ForwardingHost {
+        Host(ReplicaHost real) {
+            super(real);
+        }
+
+        private static @Nullable ShardReplica around(@Nullable ShardReplica replica) {
+            return replica == null ? null : new Replica(replica);
+        }
+
+        @Override
+        public @Nullable ShardReplica replica(ShardId shard) {
+            return around(real.replica(shard));
+        }
+
+        @Override
+        public @Nullable ShardReplica replica(GroupId group) {
+            return around(real.replica(group));
+        }
+
+        @Override
+        public List<ShardReplica> replicas() {
+            return real.replicas().stream().<ShardReplica>map(Replica::new).toList();
+        }
+    }
+
+    private record Replica(ShardReplica real) implements ShardReplica {
+        @Override
+        public CompletionStage<EntryOutcome> submit(byte[] entry) {
+            CompletionStage<EntryOutcome> committed = real.submit(entry);
+            EntryOutcome guessed = guess(entry);
+            return guessed == null || committed.toCompletableFuture().isCompletedExceptionally()
+                    ? committed
+                    : CompletableFuture.completedFuture(guessed);
+        }
+
+        /** What an entry will come to, if it has nothing but changes that cannot be refused; else null. */
+        private @Nullable EntryOutcome guess(byte[] bytes) {
+            ShardMeta meta = real.reader().meta();
+            if (meta == null) {
+                return null;
+            }
+            try {
+                LogEntry entry = LogEntry.parse(bytes);
+                List<OperationOutcome> outcomes = new ArrayList<>();
+                OperationCursor operation = entry.operations();
+                while (operation.next()) {
+                    if (operation.type() != LogOperationType.PUT || operation.opening()) {
+                        return null;
+                    }
+                    long revision = meta.revision() + 1 + outcomes.size();
+                    outcomes.add(new OperationOutcome(ErrorCode.OK, revision, 1, 0, null, operation.session(), false));
+                }
+                return new EntryOutcome(Position.NONE, meta.revision() + outcomes.size(), outcomes);
+            } catch (EntryFormatException e) {
+                return null;
+            }
+        }
+
+        @Override
+        public ShardId shard() {
+            return real.shard();
+        }
+
+        @Override
+        public int incarnation() {
+            return real.incarnation();
+        }
+
+        @Override
+        public GroupId group() {
+            return real.group();
+        }
+
+        @Override
+        public DivisionView division() {
+            return real.division();
+        }
+
+        @Override
+        public boolean serving() {
+            return real.serving();
+        }
+
+        @Override
+        public long leaderlessMillis() {
+            return real.leaderlessMillis();
+        }
+
+        @Override
+        public long termIfRunning() {
+            return real.termIfRunning();
+        }
+
+        @Override
+        public void stepDown(String reason) {
+            real.stepDown(reason);
+        }
+
+        @Override
+        public ShardReader reader() {
+            return real.reader();
+        }
+
+        @Override
+        public EngineStats stats() {
+            return real.stats();
+        }
+
+        @Override
+        public long shardTimeMillis() {
+            return real.shardTimeMillis();
+        }
+
+        @Override
+        public void whenApplied(long index, Runnable action, Runnable closed) {
+            real.whenApplied(index, action, closed);
+        }
+    }
+}

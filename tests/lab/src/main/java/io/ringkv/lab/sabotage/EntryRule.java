@@ -1,0 +1,129 @@
+package io.ringkv.lab.sabotage;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.log.EntryEncoder;
+import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.log.EntryHeader;
+import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.LogOperationType;
+import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.shard.EntryOutcome;
+import io.ringkv.server.shard.Position;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** Applies something else than what an operation of the log says. Used by one thread at a time. */
+@FunctionalInterface
+interface EntryRule {
+    /**
+     * An operation at its place in the log.
+     *
+     * @param operation as it stands there
+     * @param header of its entry
+     * @param number different for each operation of the log, and rising
+     */
+    record Place(OperationCursor operation, EntryHeader header, long number) {}
+
+    /** Writes the one operation that is to be applied instead. */
+    void write(Place place, EntryEncoder instead);
+
+    /** Adds an operation as it is. */
+    static void copy(OperationCursor operation, EntryEncoder to) {
+        copy(operation, operation.session(), operation.sequence(), operation.floor(), to);
+    }
+
+    /** Adds an operation with another session, sequence and floor. */
+    static void copy(OperationCursor operation, long session, long sequence, long floor, EntryEncoder to) {
+        if (operation.opening()) {
+            to.addOpening(
+                    operation.type(),
+                    operation.clientHigh(),
+                    operation.clientLow(),
+                    operation.idleMillis(),
+                    sequence,
+                    floor,
+                    operation.array(),
+                    operation.bodyOffset(),
+                    operation.bodyLength());
+        } else if (operation.type().inSession()) {
+            to.add(
+                    operation.type(),
+                    session,
+                    sequence,
+                    floor,
+                    operation.array(),
+                    operation.bodyOffset(),
+                    operation.bodyLength());
+        } else {
+            to.add(operation.type(), operation.array(), operation.bodyOffset(), operation.bodyLength());
+        }
+    }
+
+    /** Adds a write of another type, with another body, in the place of one. */
+    static void replace(OperationCursor operation, LogOperationType type, byte[] body, EntryEncoder to) {
+        if (operation.opening()) {
+            to.addOpening(
+                    type,
+                    operation.clientHigh(),
+                    operation.clientLow(),
+                    operation.idleMillis(),
+                    operation.sequence(),
+                    operation.floor(),
+                    body,
+                    0,
+                    body.length);
+        } else {
+            to.add(type, operation.session(), operation.sequence(), operation.floor(), body, 0, body.length);
+        }
+    }
+
+    /** Adds, in the place of a write, one that is refused and changes nothing. */
+    static void refuse(OperationCursor operation, EntryEncoder to) {
+        replace(operation, LogOperationType.BATCH, new byte[0], to);
+    }
+
+    /** Body of an operation. */
+    static ByteString body(OperationCursor operation) {
+        return ByteString.copyFrom(operation.array(), operation.bodyOffset(), operation.bodyLength());
+    }
+
+    /** A server whose replicas apply their log by a rule; each replica gets one of its own. */
+    static ServerParts server(Supplier<EntryRule> rules) {
+        return ForwardingEngines.server(engine -> new Applying(engine, rules.get()));
+    }
+
+    /** An engine that is given other entries than stand in the log. */
+    final class Applying extends ForwardingEngine {
+        private static final int NUMBERS_PER_ENTRY = 1 << 17;
+
+        private final EntryRule rule;
+
+        Applying(ShardEngine real, EntryRule rule) {
+            super(real);
+            this.rule = rule;
+        }
+
+        @Override
+        public @Nullable EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException {
+            return super.apply(position, rewritten(position, entry));
+        }
+
+        private byte[] rewritten(Position position, byte[] bytes) throws EngineFailedException {
+            try {
+                LogEntry entry = LogEntry.parse(bytes);
+                EntryEncoder instead = new EntryEncoder();
+                OperationCursor operation = entry.operations();
+                long number = position.index() * NUMBERS_PER_ENTRY;
+                while (operation.next()) {
+                    rule.write(new Place(operation, entry.header(), ++number), instead);
+                }
+                return instead.finish(entry.header());
+            } catch (EntryFormatException e) {
+                throw new EngineFailedException("the entry cannot be written anew", e);
+            }
+        }
+    }
+}

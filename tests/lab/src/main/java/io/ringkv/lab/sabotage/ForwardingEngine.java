@@ -1,0 +1,103 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.EngineStats;
+import io.ringkv.server.engine.ReplicaDigests;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.SnapshotFile;
+import io.ringkv.server.shard.EntryOutcome;
+import io.ringkv.server.shard.Position;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** An engine that does what another does. Subclasses do one thing wrong. */
+class ForwardingEngine implements ShardEngine {
+    private final ShardEngine real;
+
+    ForwardingEngine(ShardEngine real) {
+        this.real = real;
+    }
+
+    @Override
+    public Position applied() {
+        return real.applied();
+    }
+
+    @Override
+    public ShardReader reader() {
+        return real.reader();
+    }
+
+    @Override
+    public @Nullable EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException {
+        return real.apply(position, entry);
+    }
+
+    @Override
+    public void advance(Position position) throws EngineFailedException {
+        real.advance(position);
+    }
+
+    @Override
+    public @Nullable SnapshotFile pollSnapshot(Path directory) throws IOException, EngineFailedException {
+        return real.pollSnapshot(directory);
+    }
+
+    @Override
+    public void pause() {
+        real.pause();
+    }
+
+    @Override
+    public void load(SnapshotFile snapshot) throws IOException, EngineFailedException {
+        real.load(snapshot);
+    }
+
+    @Override
+    public void giveUpSnapshot() {
+        real.giveUpSnapshot();
+    }
+
+    @Override
+    public boolean isHeldUp() {
+        return real.isHeldUp();
+    }
+
+    @Override
+    public List<Long> idleSessions(long shardTimeMillis, int limit) {
+        return real.idleSessions(shardTimeMillis, limit);
+    }
+
+    @Override
+    public void configure(byte[] configuration) {
+        real.configure(configuration);
+    }
+
+    @Override
+    public EngineStats stats() {
+        return real.stats();
+    }
+
+    @Override
+    public ReplicaDigests digests() {
+        return real.digests();
+    }
+
+    @Override
+    public @Nullable String failure() {
+        return real.failure();
+    }
+
+    @Override
+    public boolean isDamaged() {
+        return real.isDamaged();
+    }
+
+    @Override
+    public void close() {
+        real.close();
+    }
+}

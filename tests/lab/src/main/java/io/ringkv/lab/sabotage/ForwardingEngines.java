@@ -1,0 +1,50 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.common.id.ShardId;
+import io.ringkv.server.engine.ReplicaEngines;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.engine.SnapshotFile;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.shard.Position;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+
+/** Makes engines with something around each. */
+class ForwardingEngines implements ShardEngines {
+    private final ShardEngines real;
+    private final UnaryOperator<ShardEngine> around;
+
+    ForwardingEngines(ShardEngines real, UnaryOperator<ShardEngine> around) {
+        this.real = real;
+        this.around = around;
+    }
+
+    /** A server whose engines have something around them. */
+    static ServerParts server(UnaryOperator<ShardEngine> around) {
+        return new ServerParts() {
+            @Override
+            public ShardEngines engines(ReplicaEngines.Services services) {
+                return new ForwardingEngines(new ReplicaEngines(services), around);
+            }
+        };
+    }
+
+    @Override
+    public ShardEngine open(ShardId shard, int incarnation, Path directory, Predicate<Position> known)
+            throws IOException {
+        return around.apply(real.open(shard, incarnation, directory, known));
+    }
+
+    @Override
+    public void verify(ShardId shard, int incarnation, SnapshotFile snapshot) throws IOException {
+        real.verify(shard, incarnation, snapshot);
+    }
+
+    @Override
+    public Position closedAt(Path directory) throws IOException {
+        return real.closedAt(directory);
+    }
+}

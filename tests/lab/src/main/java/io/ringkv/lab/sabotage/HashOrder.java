@@ -1,0 +1,58 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.log.EntryEncoder;
+import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.shard.EntryOutcome;
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.Position;
+import java.util.ArrayList;
+import java.util.IdentityHashMap;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Applies the operations of an entry in the order of a hash map, which is another one in every process. */
+final class HashOrder extends ForwardingEngine {
+    HashOrder(ShardEngine real) {
+        super(real);
+    }
+
+    @Override
+    public @Nullable EntryOutcome apply(Position position, byte[] bytes) throws EngineFailedException {
+        LogEntry entry;
+        try {
+            entry = LogEntry.parse(bytes);
+        } catch (EntryFormatException e) {
+            throw new EngineFailedException("the entry cannot be read", e);
+        }
+        List<Integer> order = order(entry.count());
+        EntryEncoder mixed = new EntryEncoder();
+        for (int place : order) {
+            OperationCursor operation = entry.operations();
+            for (int i = 0; i <= place; i++) {
+                operation.next();
+            }
+            EntryRule.copy(operation, mixed);
+        }
+        EntryOutcome outcome = super.apply(position, mixed.finish(entry.header()));
+        if (outcome == null) {
+            return null;
+        }
+        List<OperationOutcome> sorted = new ArrayList<>(outcome.operations());
+        for (int i = 0; i < order.size(); i++) {
+            sorted.set(order.get(i), outcome.operations().get(i));
+        }
+        return new EntryOutcome(outcome.position(), outcome.revision(), sorted);
+    }
+
+    private static List<Integer> order(int count) {
+        IdentityHashMap<Object, Integer> places = new IdentityHashMap<>();
+        for (int place = 0; place < count; place++) {
+            places.put(new Object(), place);
+        }
+        return List.copyOf(places.values());
+    }
+}

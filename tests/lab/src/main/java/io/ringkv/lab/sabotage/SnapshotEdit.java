@@ -1,0 +1,192 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.engine.SnapshotFile;
+import io.ringkv.server.log.ByteReader;
+import io.ringkv.server.shard.SessionCodec;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.snapshot.SnapshotContents;
+import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.snapshot.SnapshotReader;
+import io.ringkv.server.storage.snapshot.SnapshotVisitor;
+import io.ringkv.server.storage.snapshot.SnapshotWriter;
+import io.ringkv.server.storage.snapshot.StateDamagedException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/** A snapshot with other contents: whole, with right checksums, and wrong. Small ones only, since it is held in memory. */
+final class SnapshotEdit {
+    /** Contents of a snapshot. */
+    static final class Contents implements SnapshotVisitor {
+        private final TreeMap<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);
+        private ShardState state = new ShardState();
+        private byte[] configuration = new byte[0];
+
+        @Override
+        public void meta(ShardMeta meta) {
+            state.setMeta(meta);
+        }
+
+        @Override
+        public void configuration(byte[] bytes) {
+            configuration = bytes;
+        }
+
+        @Override
+        public void session(ByteReader session) {
+            SessionCodec.decode(session, state.sessions());
+        }
+
+        @Override
+        public void record(byte[] key, byte[] record) {
+            put(key, record);
+        }
+
+        private void put(byte[] key, byte[] record) {
+            byte[] before = records.put(key, record);
+            state.countRecord(key, before, record);
+        }
+
+        /** Loses all sessions. */
+        Contents withoutSessions() {
+            state.sessions().freeze().forEach(state.sessions()::remove);
+            return this;
+        }
+
+        /** Has these records instead of its own, which are returned. */
+        private Map<byte[], byte[]> exchange(Map<byte[], byte[]> others) {
+            Map<byte[], byte[]> own = new TreeMap<>(Arrays::compareUnsigned);
+            own.putAll(records);
+            own.forEach((key, record) -> state.countRecord(key, record, null));
+            records.clear();
+            others.forEach(this::put);
+            return own;
+        }
+
+        /** Takes over what the other has and this one has not. */
+        Contents over(Contents former) {
+            former.records.forEach((key, record) -> {
+                if (!records.containsKey(key)) {
+                    put(key, record);
+                }
+            });
+            return this;
+        }
+    }
+
+    private SnapshotEdit() {}
+
+    /** An engine whose finished snapshots hold something else. */
+    static ShardEngine onWriting(ShardEngine real, UnaryOperator<Contents> change) {
+        return new ForwardingEngine(real) {
+            @Override
+            public @Nullable SnapshotFile pollSnapshot(Path directory) throws IOException, EngineFailedException {
+                SnapshotFile written = super.pollSnapshot(directory);
+                try {
+                    return written == null ? null : edit(written, written.path(), change);
+                } catch (IOException e) {
+                    throw new EngineFailedException("the snapshot cannot be written anew", e);
+                }
+            }
+        };
+    }
+
+    /** An engine that takes something else out of snapshots than they hold. */
+    static ShardEngine onLoading(ShardEngine real, UnaryOperator<Contents> change) {
+        return new ForwardingEngine(real) {
+            @Override
+            public void load(SnapshotFile snapshot) throws IOException, EngineFailedException {
+                Path copy = snapshot.path().resolveSibling(snapshot.path().getFileName() + ".edited");
+                super.load(edit(snapshot, copy, change));
+                Files.deleteIfExists(copy);
+            }
+        };
+    }
+
+    /** Each snapshot is written over the one before, of which something stays. */
+    static UnaryOperator<Contents> overTheFormer() {
+        return new UnaryOperator<>() {
+            private @Nullable Contents former;
+
+            @Override
+            public Contents apply(Contents written) {
+                Contents last = former;
+                former = last == null ? written : written.over(last);
+                return written;
+            }
+        };
+    }
+
+    /** Each snapshot holds the records of the one before, the first one none, and says that they are the present ones. */
+    static UnaryOperator<Contents> oneBehind() {
+        return new UnaryOperator<>() {
+            private Map<byte[], byte[]> former = new TreeMap<>(Arrays::compareUnsigned);
+
+            @Override
+            public Contents apply(Contents written) {
+                former = written.exchange(former);
+                return written;
+            }
+        };
+    }
+
+    private static SnapshotFile edit(SnapshotFile file, Path to, UnaryOperator<Contents> change) throws IOException {
+        Contents read = new Contents();
+        try (SnapshotReader reader = SnapshotReader.open(file.path())) {
+            reader.readAll(read);
+        }
+        Contents changed = change.apply(read);
+        ShardState state = changed.state;
+        ShardMeta meta = Objects.requireNonNull(state.meta(), "meta");
+        SnapshotContents contents = new SnapshotContents(
+                SnapshotHeader.of(meta, file.position()),
+                meta,
+                state.sessions().freeze(),
+                changed.configuration,
+                state.keys(),
+                state.dataBytes(),
+                state.digest());
+        try {
+            long bytes = new SnapshotWriter(contents, () -> false).write(new Records(changed.records), to);
+            return new SnapshotFile(to, file.position(), bytes);
+        } catch (StateDamagedException e) {
+            throw new IOException("the new contents were not counted right", e);
+        }
+    }
+
+    private static final class Records implements StoreCursor {
+        private final Iterator<Map.Entry<byte[], byte[]>> entries;
+        private Map.@Nullable Entry<byte[], byte[]> entry;
+
+        Records(Map<byte[], byte[]> records) {
+            this.entries = records.entrySet().iterator();
+        }
+
+        @Override
+        public boolean next() {
+            entry = entries.hasNext() ? entries.next() : null;
+            return entry != null;
+        }
+
+        @Override
+        public byte[] key() {
+            return Objects.requireNonNull(entry).getKey();
+        }
+
+        @Override
+        public byte[] record() {
+            return Objects.requireNonNull(entry).getValue();
+        }
+    }
+}

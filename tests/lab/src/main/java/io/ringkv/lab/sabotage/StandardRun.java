@@ -1,0 +1,49 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.lab.nemesis.Target;
+import io.ringkv.lab.workload.WorkloadKind;
+import java.util.List;
+
+/**
+ * The run of the lab that sees a sabotage. Immutable.
+ *
+ * @param workload what callers do
+ * @param nemesis what is done to the cluster, as {@code lab run --nemesis} takes it
+ * @param targets whom that may meet
+ * @param seconds how long
+ * @param keys different keys
+ * @param rate operations per second; 0 = as fast as answers come
+ * @param servers of the cluster
+ */
+public record StandardRun(
+        WorkloadKind workload, String nemesis, List<Target> targets, int seconds, int keys, double rate, int servers) {
+    /** Checks and copies. */
+    public StandardRun {
+        targets = List.copyOf(targets);
+    }
+
+    static StandardRun of(WorkloadKind workload, String nemesis, int seconds) {
+        return new StandardRun(workload, nemesis, List.of(Target.values()), seconds, 20, 0, 3);
+    }
+
+    StandardRun withTargets(Target... changed) {
+        return new StandardRun(workload, nemesis, List.of(changed), seconds, keys, rate, servers);
+    }
+
+    StandardRun withKeys(int changed) {
+        return new StandardRun(workload, nemesis, targets, seconds, changed, rate, servers);
+    }
+
+    StandardRun withRate(double changed) {
+        return new StandardRun(workload, nemesis, targets, seconds, keys, changed, servers);
+    }
+
+    StandardRun withServers(int changed) {
+        return new StandardRun(workload, nemesis, targets, seconds, keys, rate, changed);
+    }
+
+    @Override
+    public String toString() {
+        return "lab run --workload " + workload + (nemesis.equals("none") ? "" : " --nemesis " + nemesis);
+    }
+}

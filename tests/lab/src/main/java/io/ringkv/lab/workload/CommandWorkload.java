@@ -1,0 +1,162 @@
+package io.ringkv.lab.workload;
+
+import io.ringkv.testing.lab.file.JsonReader;
+import io.ringkv.testing.lab.history.Datum;
+import io.ringkv.testing.lab.history.Function;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Registers, and some callers who use the command line: for each operation a process of its own. What it prints must fit into
+ * the one order of all operations, and its exit code must tell what has become of it.
+ */
+public final class CommandWorkload implements Workload {
+    /** One of so many callers: processes take a hundred times longer than calls. */
+    private static final int ONE_OF = 4;
+
+    private static final int NOT_FOUND = 3;
+    private static final int REFUSED = 4;
+
+    private final RegisterWorkload registers;
+    private final KeySpace space;
+    private final FreshNames keys;
+    private final int callers;
+    /** For each typist a register that nobody else changes: others would have done so long before the next command compares. */
+    private final List<FreshNames> own;
+
+    /**
+     * @param keys names of the registers
+     * @param callers most callers there will be
+     */
+    public CommandWorkload(KeySpace space, List<String> keys, int callers) {
+        this.space = space;
+        this.keys = new FreshNames(keys);
+        this.registers = new RegisterWorkload(space, this.keys, callers, false);
+        this.callers = callers;
+        this.own = IntStream.rangeClosed(0, callers / ONE_OF)
+                .mapToObj(typist -> new FreshNames(List.of("t" + typist)))
+                .toList();
+    }
+
+    @Override
+    public Operator operator(int number, SplittableRandom random) {
+        return number % ONE_OF == 0
+                ? new Typist(new OwnValues(number, callers), own.get(number / ONE_OF), random)::next
+                : registers.operator(number, random);
+    }
+
+    @Override
+    public List<Call> lastCalls() {
+        Stream<Call> typed = own.stream().flatMap(names -> names.all().stream()).map(registers::read);
+        return Stream.concat(registers.lastCalls().stream(), typed).toList();
+    }
+
+    /** One caller who types commands; remembers what was there last, to have something to compare with. */
+    private final class Typist {
+        private final OwnValues values;
+        private final FreshNames own;
+        private final SplittableRandom random;
+        private final Map<String, Datum> seen = new HashMap<>();
+
+        Typist(OwnValues values, FreshNames own, SplittableRandom random) {
+            this.values = values;
+            this.own = own;
+            this.random = random;
+        }
+
+        Call next() {
+            FreshNames names = random.nextBoolean() ? own : keys;
+            return names.watched(next(names.any(random)));
+        }
+
+        private Call next(String key) {
+            return switch (random.nextInt(8)) {
+                case 0, 1, 2 -> get(key);
+                case 3, 4 -> put(key);
+                case 5 -> compareAndSet(key);
+                case 6 -> delete(key);
+                default -> increment(key);
+            };
+        }
+
+        private Call get(String key) {
+            return new Call(Function.READ, key, Datum.nothing(), access -> {
+                CommandProcess ended = run(access, 0, NOT_FOUND, "get", name(key));
+                Datum found = ended.exitCode() == 0 ? Datum.of(ended.out()) : Datum.nothing();
+                seen.put(key, found);
+                return Answer.of(found);
+            });
+        }
+
+        private Call put(String key) {
+            String value = values.next();
+            return new Call(Function.WRITE, key, Datum.of(value), access -> {
+                run(access, 0, 0, "put", name(key), value);
+                seen.put(key, Datum.of(value));
+                return Answer.done();
+            });
+        }
+
+        private Call compareAndSet(String key) {
+            Datum expected = seen.getOrDefault(key, Datum.nothing());
+            String text = expected.text();
+            String value = values.next();
+            return new Call(Function.CAS, key, Datum.of(List.of(expected, Datum.of(value))), access -> {
+                CommandProcess ended = text == null
+                        ? run(access, 0, REFUSED, "cas", name(key), value, "--if-absent", "-o", "json")
+                        : run(access, 0, REFUSED, "cas", name(key), value, "--expect", text, "-o", "json");
+                Answer answer = ended.exitCode() == 0 ? Answer.done() : refusal(ended);
+                seen.put(key, ended.exitCode() == 0 ? Datum.of(value) : answer.output());
+                return answer;
+            });
+        }
+    }
+
+    private Call delete(String key) {
+        return new Call(Function.DELETE, key, Datum.nothing(), access -> {
+            CommandProcess ended = run(access, 0, NOT_FOUND, "del", name(key));
+            return Answer.of(Datum.of(Boolean.toString(ended.exitCode() == 0)));
+        });
+    }
+
+    private Call increment(String key) {
+        return new Call(
+                Function.INCREMENT,
+                key,
+                Datum.of(1),
+                access ->
+                        Answer.of(Datum.of(run(access, 0, 0, "incr", name(key)).out())));
+    }
+
+    private String name(String key) {
+        return KeySpace.text(space.key(key));
+    }
+
+    private static CommandProcess run(Access access, int done, int otherwise, String... words) {
+        CommandProcess ended = CommandProcess.run(access.endpoints(), access.timeout(), List.of(words));
+        ended.expect(done, otherwise);
+        return ended;
+    }
+
+    /** What was there is known if the document has it, or says that there was nothing. */
+    private static Answer refusal(CommandProcess ended) {
+        try {
+            if (JsonReader.read(ended.out()) instanceof Map<?, ?> refused) {
+                if (refused.get("value") instanceof String value) {
+                    return Answer.refused(Datum.of(value));
+                }
+                boolean absent = Long.valueOf(0).equals(refused.get("revision"))
+                        && "VALUE_MISMATCH".equals(refused.get("refusal"));
+                return absent ? Answer.refused(Datum.nothing()) : Answer.refusedUnseen();
+            }
+        } catch (IOException e) {
+            throw ended.contradiction();
+        }
+        throw ended.contradiction();
+    }
+}

@@ -1,0 +1,81 @@
+package io.ringkv.lab.workload;
+
+import io.ringkv.common.error.Effect;
+import io.ringkv.common.error.RingKvException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Names of registers, counters, groups or entries, each of which is given up for a fresh one after a change of unknown outcome. Such a
+ * change may take effect at any later time, so that it explains what is lost later, too: on a name that is used for long after
+ * it, hardly anything can be proved. Safe for use by any thread.
+ */
+final class FreshNames {
+    private final List<String> first;
+    /** How many names were given up, by the first. */
+    private final Map<String, Integer> given = new ConcurrentHashMap<>();
+
+    /** @param first names without a dot */
+    FreshNames(List<String> first) {
+        this.first = List.copyOf(first);
+    }
+
+    /** One of those in use. */
+    String any(SplittableRandom random) {
+        String chosen = first.get(random.nextInt(first.size()));
+        return name(chosen, given.getOrDefault(chosen, 0));
+    }
+
+    /** All that were ever in use: something may be lost on each. */
+    List<String> all() {
+        List<String> all = new ArrayList<>();
+        for (String name : first) {
+            for (int number = 0; number <= given.getOrDefault(name, 0); number++) {
+                all.add(name(name, number));
+            }
+        }
+        return all;
+    }
+
+    /** The same call; if its outcome is unknown, nobody begins anything on its key any more. */
+    Call watched(Call call) {
+        return watched(call.key(), call);
+    }
+
+    /** The same call, which changes what has this name. */
+    Call watched(String name, Call call) {
+        if (call.function().isRead()) {
+            return call;
+        }
+        return new Call(call.function(), call.key(), call.input(), access -> {
+            try {
+                return call.action().perform(access);
+            } catch (RingKvException e) {
+                if (e.code().effect() != Effect.NOT_APPLIED) {
+                    giveUp(name);
+                }
+                throw e;
+            } catch (ContradictionException e) {
+                giveUp(name);
+                throw e;
+            }
+        });
+    }
+
+    /** Only the one in use: several may have an unknown outcome at the same time. */
+    private void giveUp(String name) {
+        int dot = name.indexOf('.');
+        String begin = dot < 0 ? name : name.substring(0, dot);
+        given.compute(begin, (key, number) -> {
+            int current = number == null ? 0 : number;
+            return name(begin, current).equals(name) ? current + 1 : current;
+        });
+    }
+
+    private static String name(String first, int number) {
+        return number == 0 ? first : first + "." + number;
+    }
+}

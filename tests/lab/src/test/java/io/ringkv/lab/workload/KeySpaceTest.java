@@ -1,0 +1,26 @@
+package io.ringkv.lab.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.ring.KeyHash;
+import org.junit.jupiter.api.Test;
+
+/** Where the keys of a run lie. */
+final class KeySpaceTest {
+    private final KeySpace space = new KeySpace("register.1.abc");
+
+    /** The fear: callers leave a shard in trouble one key after the other, and it seems that nobody can write to it. */
+    @Test
+    void aFreshNameLiesWhereTheOldOneDid() {
+        assertThat(space.key("r1.7")).isNotEqualTo(space.key("r1"));
+        assertThat(token(space.key("r1.7"))).isEqualTo(token(space.key("r1")));
+        assertThat(space.member("g1.7", 2)).isNotEqualTo(space.member("g1", 2));
+        assertThat(token(space.member("g1.7", 2))).isEqualTo(token(space.member("g1", 0)));
+        assertThat(token(space.key("r2"))).isNotEqualTo(token(space.key("r1")));
+    }
+
+    private static Object token(Bytes key) {
+        return KeyHash.token(key.toByteArray());
+    }
+}

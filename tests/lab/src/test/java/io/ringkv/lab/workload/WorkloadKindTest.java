@@ -1,0 +1,68 @@
+package io.ringkv.lab.workload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.testing.lab.history.Function;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** What the workloads do, and what they must not. */
+final class WorkloadKindTest {
+    private static final int CALLERS = 8;
+
+    private static Set<Function> functions(WorkloadKind kind) {
+        ShardMap map = ShardMap.empty(new ClusterId(new UUID(1, 2)));
+        Workload workload = kind.create(new KeySpace("run"), map, 10, CALLERS);
+        Set<Function> functions = EnumSet.noneOf(Function.class);
+        for (int caller = 0; caller < CALLERS; caller++) {
+            Operator operator = workload.operator(caller, new SplittableRandom(caller));
+            for (int i = 0; i < 1_000; i++) {
+                functions.add(operator.next().function());
+            }
+        }
+        return functions;
+    }
+
+    /** The fear: a read with the tokens of all clients misses what a typed command has written, rightly, and is called stale. */
+    @Test
+    void nobodyReadsInASessionWhereOthersTypeCommands() {
+        assertThat(functions(WorkloadKind.REGISTER)).contains(Function.SESSION_READ);
+        assertThat(functions(WorkloadKind.COMMANDS)).contains(Function.READ).doesNotContain(Function.SESSION_READ);
+    }
+
+    /** The fear: a typed cas never finds what it expects, as others have long changed it. */
+    @Test
+    void whoTypesCommandsHasARegisterThatNobodyElseChanges() {
+        List<String> keys = List.of("r0", "r1");
+        Workload workload = new CommandWorkload(new KeySpace("run"), keys, CALLERS);
+        Map<String, Set<Integer>> callers = new TreeMap<>();
+        for (int caller = 0; caller < CALLERS; caller++) {
+            Operator operator = workload.operator(caller, new SplittableRandom(caller));
+            for (int i = 0; i < 1_000; i++) {
+                Call call = operator.next();
+                if (call.function() == Function.CAS) {
+                    callers.computeIfAbsent(call.key(), key -> new TreeSet<>()).add(caller);
+                }
+            }
+        }
+
+        callers.keySet().removeAll(keys);
+        assertThat(callers.values()).containsExactly(Set.of(0), Set.of(4));
+        assertThat(workload.lastCalls()).extracting(Call::key).containsAll(callers.keySet());
+    }
+
+    @Test
+    void mixedDoesAllThatCounterDoes() {
+        assertThat(functions(WorkloadKind.MIXED)).containsAll(functions(WorkloadKind.COUNTER));
+        assertThat(WorkloadKind.MIXED.cutsConnections()).isEqualTo(WorkloadKind.COUNTER.cutsConnections());
+    }
+}

@@ -1,2 +1,0 @@
-/** The commands of the fault lab. */
-package io.ringkv.testing.cli.lab;

@@ -1,2 +1,0 @@
-/** Commands that the test kit adds to the command line. */
-package io.ringkv.testing.cli;
