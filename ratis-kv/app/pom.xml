@@ -56,7 +56,42 @@
   </dependencies>
 
   <build>
+    <resources>
+      <resource>
+        <directory>src/main/resources</directory>
+      </resource>
+      <resource>
+        <directory>src/main/filtered-resources</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>read-commit</id>
+            <goals>
+              <goal>run</goal>
+            </goals>
+            <phase>initialize</phase>
+            <configuration>
+              <exportAntProperties>true</exportAntProperties>
+              <target>
+                <!-- With an explicit git-dir, a source archive does not get the commit of a repository around it. -->
+                <exec executable="git" outputproperty="git.head" errorproperty="git.error" resultproperty="git.result" failifexecutionfails="false">
+                  <arg value="--git-dir=${ringkv.root}/.git" />
+                  <arg line="rev-parse --short=7 HEAD" />
+                </exec>
+                <condition property="ringkv.commit" value="${git.head}" else="unknown">
+                  <equals arg1="${git.result}" arg2="0" />
+                </condition>
+              </target>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-assembly-plugin</artifactId>

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 
-/** Prints the version of this software and of the Java it runs on. */
+/** Prints the version and commit of this software, and the version of the Java it runs on. */
 @Command(
         name = "version",
-        description = "Print the version.",
+        description = "Print the version and the commit.",
         footer = {"", "Example:", "  ringkv version -o json"})
 final class VersionCommand extends RingKvTask {
 
@@ -19,6 +19,7 @@ final class VersionCommand extends RingKvTask {
             case JSON, JSONL -> {
                 Map<String, @Nullable Object> document = Console.document();
                 document.put("version", BuildVersion.current());
+                document.put("commit", BuildVersion.commit());
                 document.put("java", Runtime.version().toString());
                 console.document(document);
             }
@@ -29,7 +30,8 @@ final class VersionCommand extends RingKvTask {
     }
 
     private static String text() {
-        return "ringkv " + BuildVersion.current() + " (Java " + Runtime.version() + ")";
+        return "ringkv " + BuildVersion.current() + " (commit " + BuildVersion.commit() + ", Java " + Runtime.version()
+                + ")";
     }
 
     /** The same text for {@code --version}. */

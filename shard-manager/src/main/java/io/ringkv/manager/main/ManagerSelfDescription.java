@@ -95,7 +95,7 @@ final class ManagerSelfDescription {
         DiskSpace space = disk;
         ProcessIdentity.Builder identity = ProcessIdentity.newBuilder()
                 .setManager(record())
-                .setVersion(BuildVersion.current())
+                .setVersion(BuildVersion.withCommit())
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
                 .setDiskFreeBytes(space.freeBytes())
                 .setDiskTotalBytes(space.totalBytes());

@@ -85,6 +85,7 @@ final class ManagerHeartbeatHandler {
         }
         if (roster.manager(id) != null || roster.isChanging(id)) {
             duties.heard(id);
+            duties.reportedVersion(id, request.getVersion());
         }
         if (roster.member(id) != null || roster.isChanging(id)) {
             return done(answer(request, state, id, reply));

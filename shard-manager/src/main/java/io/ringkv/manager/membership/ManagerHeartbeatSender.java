@@ -1,5 +1,6 @@
 package io.ringkv.manager.membership;
 
+import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -141,6 +142,7 @@ public final class ManagerHeartbeatSender {
     private AttendRequest request(Self now) {
         AttendRequest.Builder request = AttendRequest.newBuilder()
                 .setManager(now.record())
+                .setVersion(BuildVersion.withCommit())
                 .setPrepared(now.isPrepared())
                 .setPreparedBy(now.preparedBy())
                 .setRingEpochKnown(finder.ringEpoch());

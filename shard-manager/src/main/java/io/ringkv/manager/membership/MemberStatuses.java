@@ -1,5 +1,7 @@
 package io.ringkv.manager.membership;
 
+import io.ringkv.common.BuildVersion;
+import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.membership.roster.GroupObservation;
@@ -46,9 +48,9 @@ final class MemberStatuses {
         List<ManagerRecord> down = duties.down(roster);
         for (int i = 0; i < complete.getManagersCount(); i++) {
             ManagerStatus.Builder manager = complete.getManagersBuilder(i);
-            manager.setDown(down.stream()
-                    .anyMatch(member ->
-                            member.id().value() == manager.getManager().getManagerId()));
+            ManagerId id = new ManagerId(manager.getManager().getManagerId());
+            manager.setVersion(manager.getLeader() ? BuildVersion.withCommit() : duties.versionOf(id));
+            manager.setDown(down.stream().anyMatch(member -> member.id().equals(id)));
         }
         complete.setManagerLossesSurvived(survived);
         ManagerChange change = roster.change();

@@ -56,6 +56,7 @@ final class MembershipController {
     private final RosterPolicy policy;
     private final MissedHeartbeatTracker watch;
     private final Map<ManagerId, Long> heardAt = new TreeMap<>();
+    private final Map<ManagerId, String> versions = new TreeMap<>();
     private final Map<ManagerId, Long> notBefore = new TreeMap<>();
     private @Nullable ManagerChange followed;
     private long followedSince;
@@ -110,6 +111,16 @@ final class MembershipController {
     /** A standby is there. */
     void heard(ManagerId standby) {
         heardAt.put(standby, nowMillis);
+    }
+
+    /** Records the version in a manager's heartbeat. */
+    void reportedVersion(ManagerId manager, String version) {
+        versions.put(manager, version);
+    }
+
+    /** The version that another manager last reported to this leader; empty if none. */
+    String versionOf(ManagerId manager) {
+        return versions.getOrDefault(manager, "");
     }
 
     /** Whether a standby was heard lately. */

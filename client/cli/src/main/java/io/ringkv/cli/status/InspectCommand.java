@@ -80,7 +80,7 @@ public abstract class InspectCommand extends ClientCommand {
         object.put("clockAheadMillis", vitals.hasClockAheadMillis() ? vitals.getClockAheadMillis() : null);
         object.put("heapMaxBytes", vitals.getHeapMaxBytes());
         object.put("heapLiveBytes", vitals.getHeapLiveBytes());
-        object.put("version", server.getVersion());
+        Build.parse(server.getVersion()).addTo(object);
         return object;
     }
 

@@ -54,6 +54,7 @@ public final class ManagerListCommand extends InspectCommand {
         object.put("clientAddress", manager.getManager().getClientAddress());
         object.put("peerAddress", manager.getManager().getPeerAddress());
         object.put("raftAddress", manager.getManager().getRaftAddress());
+        Build.parse(manager.getVersion()).addTo(object);
         return object;
     }
 

@@ -126,6 +126,7 @@ public final class StatusCommand extends InspectCommand {
             object.put("reachable", manager.getReachable());
             object.put("standby", manager.getStandby());
             object.put("down", manager.getDown());
+            Build.parse(manager.getVersion()).addTo(object);
             managers.add(object);
         }
         document.put("managers", managers);
@@ -167,6 +168,7 @@ public final class StatusCommand extends InspectCommand {
         console.line("Shards    " + total + ": " + view.shardsWithLeader() + " with a leader, "
                 + view.shardsFullyReplicated() + " fully replicated, " + (total - view.shardsFullyReplicated())
                 + " under-replicated");
+        Build.summary(view).forEach(build -> console.line("Build     " + build));
         printOperations(view, console);
         console.line("");
         if (view.servers().size() > SERVERS_LISTED && !console.verbose()) {

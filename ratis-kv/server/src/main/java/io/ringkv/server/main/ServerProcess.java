@@ -250,7 +250,7 @@ public final class ServerProcess implements AutoCloseable {
                 () -> maps.current().orElse(null),
                 this::clusterId,
                 id(),
-                "ringkv " + BuildVersion.current(),
+                "ringkv " + BuildVersion.withCommit(),
                 config.door(),
                 new FrontendMetrics(meters),
                 clock,
@@ -265,7 +265,7 @@ public final class ServerProcess implements AutoCloseable {
         ClusterId joined = directory.identity().cluster();
         return closing.add(new ManagerAgent(
                 config.agent(),
-                new AgentIdentity(record(), joined, bootId, BuildVersion.current(), LogFormat.HIGHEST_LEVEL),
+                new AgentIdentity(record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL),
                 parts.instructed(host, maps::current),
                 new ServerVitals(disk, new ProcessHeap(), clock, wallClock),
                 maps,
@@ -295,7 +295,7 @@ public final class ServerProcess implements AutoCloseable {
         return ProcessIdentity.newBuilder()
                 .setClusterId(cluster)
                 .setServer(record())
-                .setVersion(BuildVersion.current())
+                .setVersion(BuildVersion.withCommit())
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
                 .build();
     }
