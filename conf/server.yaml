@@ -107,72 +107,72 @@
 # Environment: RINGKV_BATCH_QUEUE_BYTES_MAX
 #batch.queue-bytes-max: 32MiB
 
-# ---- door ----
+# ---- frontend ----
 
 # Most batch streams of clients; more are refused with TOO_MANY_CONNECTIONS.
 # Too small: clients are turned away
 # Too large: memory
 # Value: a whole number, 1 to 65536; in streams
-# Environment: RINGKV_DOOR_STREAMS_MAX
-#door.streams-max: 4096
+# Environment: RINGKV_FRONTEND_STREAMS_MAX
+#frontend.streams-max: 4096
 
 # Bytes of unanswered requests a client may have on one stream.
 # Too small: clients wait although the server has room
 # Too large: one client can hold that much memory
 # Value: a size such as 64KiB or 4MiB, 4MiB to 256MiB
-# Environment: RINGKV_DOOR_STREAM_CREDIT
-#door.stream-credit: 8MiB
+# Environment: RINGKV_FRONTEND_STREAM_CREDIT
+#frontend.stream-credit: 8MiB
 
 # Bytes of results that may wait for one stream to take them. Its reads wait beyond that.
 # Too small: large pages are read one after the other
 # Too large: memory for each client that does not read
 # Value: a size such as 64KiB or 4MiB, 1MiB to 1GiB
-# Environment: RINGKV_DOOR_STREAM_RESULTS
-#door.stream-results: 8MiB
+# Environment: RINGKV_FRONTEND_STREAM_RESULTS
+#frontend.stream-results: 8MiB
 
 # Memory for unanswered requests of all clients together, and as much for results they have not
 # taken; an eighth of the heap at most. Beyond it requests get OVERLOADED.
 # Too small: OVERLOADED under normal load
 # Too large: the heap must be larger by that much
 # Value: a size such as 64KiB or 4MiB, 8MiB to 64GiB
-# Environment: RINGKV_DOOR_REQUEST_BYTES_MAX
-#door.request-bytes-max: 128MiB
+# Environment: RINGKV_FRONTEND_REQUEST_BYTES_MAX
+#frontend.request-bytes-max: 128MiB
 
 # Each side of a stream says something at least this often. Clients turn away after 1 s of silence.
 # Too small: idle streams cost CPU
 # Too large: one late frame is taken for a dead server
 # Value: a duration such as 300ms or 5s, 50ms to 500ms
-# Environment: RINGKV_DOOR_HEARTBEAT
-#door.heartbeat: 300ms
+# Environment: RINGKV_FRONTEND_HEARTBEAT
+#frontend.heartbeat: 300ms
 
 # A stream whose client says nothing, or takes nothing, for so long is closed.
 # Too small: clients are cut off by a pause
 # Too large: dead clients keep their memory
 # Value: a duration such as 300ms or 5s, 1s to 10m
-# Environment: RINGKV_DOOR_SILENCE
-#door.silence: 10s
+# Environment: RINGKV_FRONTEND_IDLE_TIMEOUT
+#frontend.idle-timeout: 10s
 
 # A read with a session token waits so long for this replica to become fresh enough; then another is
 # asked.
 # Too small: reads run from replica to replica
 # Too large: reads hang on a replica that is far behind
 # Value: a duration such as 300ms or 5s, 10ms to 10s
-# Environment: RINGKV_DOOR_REPLICA_WAIT
-#door.replica-wait: 200ms
+# Environment: RINGKV_FRONTEND_REPLICA_WAIT
+#frontend.replica-wait: 200ms
 
 # How long a client is told to wait when it is refused because of too much work.
 # Too small: refused clients come back at once and cost CPU
 # Too large: the server idles after a burst
 # Value: a duration such as 300ms or 5s, 1ms to 10s
-# Environment: RINGKV_DOOR_RETRY_AFTER
-#door.retry-after: 20ms
+# Environment: RINGKV_FRONTEND_RETRY_AFTER
+#frontend.retry-after: 20ms
 
 # How often requests that wait are looked at for the end of their time limit.
 # Too small: CPU
 # Too large: answers to expired requests come late
 # Value: a duration such as 300ms or 5s, 10ms to 5s
-# Environment: RINGKV_DOOR_SWEEP
-#door.sweep: 50ms
+# Environment: RINGKV_FRONTEND_EXPIRY_INTERVAL
+#frontend.expiry-interval: 50ms
 
 # ---- barrier ----
 

@@ -64,7 +64,7 @@ public abstract class ProcessCommand extends RingKvTask {
     /** Starts; returns when all ports are open. */
     protected abstract RunningProcess start(Config config);
 
-    /** The command with one flag for each of its settings. */
+    /** Adds a flag for each setting of the command, and a hidden flag for each former key. */
     public static CommandLine withSettingFlags(ProcessCommand command) {
         CommandLine line = new CommandLine(command);
         for (Setting<?> setting : command.settings().all()) {
@@ -75,6 +75,14 @@ public abstract class ProcessCommand extends RingKvTask {
                             // A percent sign would be taken for a format.
                             .description((setting.meaning() + standard(setting)).replace("%", "%%"))
                             .build());
+            for (String formerKey : setting.formerKeys()) {
+                line.getCommandSpec()
+                        .addOption(OptionSpec.builder(Setting.flagNameOf(formerKey))
+                                .type(String.class)
+                                .paramLabel("VALUE")
+                                .hidden(true)
+                                .build());
+            }
         }
         return line;
     }
@@ -86,7 +94,7 @@ public abstract class ProcessCommand extends RingKvTask {
 
     @Override
     protected final int run(Console console) throws InterruptedException {
-        RunningProcess process = start(configuration());
+        RunningProcess process = start(configuration(console));
         CompletableFuture<Integer> end = new CompletableFuture<>();
         AtomicBoolean asked = new AtomicBoolean();
         for (String signal : new String[] {"TERM", "INT"}) {
@@ -134,16 +142,18 @@ public abstract class ProcessCommand extends RingKvTask {
         }
     }
 
-    private Config configuration() {
+    private Config configuration(Console console) {
         Map<String, String> flags = new LinkedHashMap<>(assignments);
         CommandLine.ParseResult parsed = spec().commandLine().getParseResult();
         for (Setting<?> setting : settings().all()) {
-            if (parsed.hasMatchedOption(setting.flagName())) {
-                String value = parsed.matchedOptionValue(setting.flagName(), "");
-                flags.put(setting.key(), value);
+            for (String key : setting.acceptedKeys()) {
+                String flag = Setting.flagNameOf(key);
+                if (parsed.hasMatchedOption(flag)) {
+                    flags.put(key, parsed.matchedOptionValue(flag, ""));
+                }
             }
         }
-        ConfigLoader loader = new ConfigLoader(settings()).flags(flags);
+        ConfigLoader loader = new ConfigLoader(settings(), console::warn).flags(flags);
         loader.environment(context().environment(), FOREIGN_VARIABLES::contains);
         return (file == null ? loader : loader.file(file)).load();
     }

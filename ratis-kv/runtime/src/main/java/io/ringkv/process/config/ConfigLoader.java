@@ -7,26 +7,42 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Collects the values of settings: a flag wins over the environment, the environment over the file, the file over the
- * default. Used by one thread.
+ * Builds a {@link Config} from flags, environment variables and a YAML file. A flag overrides the environment, the
+ * environment overrides the file, and the file overrides the default. Not thread-safe.
+ *
+ * <p>A {@linkplain Setting#formerKeys former name} has the same effect and precedence as the current name, and each use
+ * causes one warning. It is an error if one source sets a setting under two names.
  */
 public final class ConfigLoader {
+    private static final Logger LOG = LoggerFactory.getLogger(ConfigLoader.class);
 
     private final Settings settings;
+    private final Consumer<String> warnings;
+
+    // The values of each source, by the current key of their setting.
     private final Map<String, Given> file = new LinkedHashMap<>();
     private final Map<String, Given> environment = new LinkedHashMap<>();
     private final Map<String, Given> flags = new LinkedHashMap<>();
 
-    /** A text somebody gave for a setting. */
-    private record Given(String text, Origin origin) {}
+    /** An unparsed value, with the key or variable name under which it was given. */
+    private record Given(String name, String text, Origin origin) {}
 
-    /** Collects values for these settings. */
+    /** Creates a loader that logs its warnings. */
     public ConfigLoader(Settings settings) {
+        this(settings, warning -> LOG.warn("event=deprecated-setting {}", warning));
+    }
+
+    /** Creates a loader that passes each warning, as a sentence, to {@code warnings}. */
+    public ConfigLoader(Settings settings, Consumer<String> warnings) {
         this.settings = settings;
+        this.warnings = warnings;
     }
 
     /**
@@ -37,10 +53,11 @@ public final class ConfigLoader {
     public ConfigLoader file(Path yaml) {
         YamlSource.read(yaml).forEach((key, value) -> {
             Origin origin = new Origin(Origin.Kind.FILE, yaml + " line " + value.line());
-            if (settings.byKey(key) == null) {
+            Setting<?> setting = settings.byKey(key);
+            if (setting == null) {
                 throw unknown(key, origin, settings.nearestKey(key));
             }
-            file.put(key, new Given(value.text(), origin));
+            add(file, setting, setting.key(), new Given(key, value.text(), origin));
         });
         return this;
     }
@@ -51,7 +68,8 @@ public final class ConfigLoader {
      * @param variables all variables, as of {@link System#getenv()}
      * @param foreign tells the names beginning with {@code RINGKV_} that are not settings of this process but of its
      *     launcher or another one
-     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY} for any other name beginning with {@code RINGKV_}
+     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY} for any other name beginning with {@code RINGKV_};
+     *     {@code INVALID_CONFIG_VALUE} if a setting is given under two names
      */
     public ConfigLoader environment(Map<String, String> variables, Predicate<String> foreign) {
         // In the order of names, so that of two errors always the same one is reported.
@@ -59,11 +77,12 @@ public final class ConfigLoader {
             if (!Setting.isEnvironmentName(name) || foreign.test(name)) {
                 return;
             }
+            Origin origin = new Origin(Origin.Kind.ENVIRONMENT, name);
             Setting<?> setting = settings.byEnvironmentName(name);
             if (setting == null) {
-                throw unknown(name, new Origin(Origin.Kind.ENVIRONMENT, name), settings.nearestEnvironmentName(name));
+                throw unknown(name, origin, settings.nearestEnvironmentName(name));
             }
-            environment.put(setting.key(), new Given(text, new Origin(Origin.Kind.ENVIRONMENT, name)));
+            add(environment, setting, setting.environmentName(), new Given(name, text, origin));
         });
         return this;
     }
@@ -71,8 +90,9 @@ public final class ConfigLoader {
     /**
      * Adds the values of command line flags.
      *
-     * @param texts values by the key of their setting
-     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY}
+     * @param texts values by a current or former key of their setting
+     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY}; {@code INVALID_CONFIG_VALUE} if a setting is given under two
+     *     names
      */
     public ConfigLoader flags(Map<String, String> texts) {
         texts.forEach((key, text) -> {
@@ -80,9 +100,27 @@ public final class ConfigLoader {
             if (setting == null) {
                 throw unknown(key, new Origin(Origin.Kind.FLAG, key), settings.nearestKey(key));
             }
-            flags.put(key, new Given(text, new Origin(Origin.Kind.FLAG, setting.flagName())));
+            Origin origin = new Origin(Origin.Kind.FLAG, Setting.flagNameOf(key));
+            add(flags, setting, setting.key(), new Given(key, text, origin));
         });
         return this;
+    }
+
+    private void add(Map<String, Given> source, Setting<?> setting, String currentName, Given given) {
+        Given earlier = source.put(setting.key(), given);
+        if (earlier != null && !earlier.name().equals(given.name())) {
+            throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
+                    .sentence(earlier.name() + " (from " + earlier.origin() + ") and " + given.name() + " (from "
+                            + given.origin() + ") are two names of the same setting")
+                    .advice("Set only " + currentName)
+                    .detail("key", setting.key())
+                    .detail("origin", given.origin())
+                    .build();
+        }
+        if (!given.name().equals(currentName)) {
+            warnings.accept("The setting " + given.name() + " (from " + given.origin() + ") has been renamed to "
+                    + currentName + ". The old name is deprecated but still works.");
+        }
     }
 
     /**

@@ -1,20 +1,24 @@
 package io.ringkv.process.config;
 
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
- * One thing that can be configured: its key, the type of its values, its default, and what an operator must know.
+ * The definition of one setting: its key, type, default and documentation. A change takes effect at the next start.
  *
- * @param key words of lower-case letters and digits, joined by dashes and grouped by dots: {@code raft.election-timeout}
- * @param type how values are written, with their bounds
- * @param defaultValue value when nobody sets it
- * @param unit what is counted, such as {@code operations}; empty where the value carries its unit or has none
- * @param meaning what it decides, in full sentences
- * @param tooSmall what goes wrong when it is too small; empty where that makes no sense
- * @param tooLarge what goes wrong when it is too large; empty where that makes no sense
- * @param reloadable whether a change takes effect without a restart
+ * @param key words of lower-case letters and digits, joined by dashes and grouped by dots, such as
+ *     {@code raft.election-timeout}
+ * @param type the syntax and bounds of values
+ * @param defaultValue the value if no source sets one
+ * @param unit what is counted, such as {@code operations}; empty if the value carries its unit or has none
+ * @param meaning the description, in full sentences
+ * @param tooSmall the effect of a value that is too small; empty if not applicable
+ * @param tooLarge the effect of a value that is too large; empty if not applicable
+ * @param formerKeys keys of earlier releases. They are still accepted, with a warning, as are the variables and flags
+ *     derived from them, but they appear neither in {@code conf/} nor in {@code --help}
  * @param <T> type of the value
  */
 public record Setting<T>(
@@ -25,65 +29,82 @@ public record Setting<T>(
         String meaning,
         String tooSmall,
         String tooLarge,
-        boolean reloadable) {
+        List<String> formerKeys) {
 
     private static final String ENVIRONMENT_PREFIX = "RINGKV_";
     private static final Pattern KEY = Pattern.compile("[a-z][a-z0-9]*([-.][a-z0-9]+)*");
 
-    /** @throws IllegalArgumentException if the key has another form, the meaning is empty, or the default is not valid */
+    /** @throws IllegalArgumentException if a key is malformed, the meaning is empty, or the default is invalid */
     public Setting {
-        if (!KEY.matcher(key).matches()) {
-            throw new IllegalArgumentException("key: \"" + key + "\" (expected: a form like raft.election-timeout)");
-        }
+        checkKey(key);
+        formerKeys = List.copyOf(formerKeys);
+        formerKeys.forEach(Setting::checkKey);
         if (meaning.isBlank()) {
             throw new IllegalArgumentException("meaning of " + key + ": empty (expected: a sentence)");
         }
         Objects.requireNonNull(unit, "unit");
         Objects.requireNonNull(tooSmall, "tooSmall");
         Objects.requireNonNull(tooLarge, "tooLarge");
-        // A default that its own type refuses would only be noticed by whoever writes it into a file.
+        // Otherwise a default that its own type rejects would go unnoticed until an operator copies it into a file.
         if (!type.parse(type.format(defaultValue)).equals(defaultValue)) {
-            throw new IllegalArgumentException("default of " + key + ": " + defaultValue + " is not read as written");
+            throw new IllegalArgumentException(
+                    "default of " + key + ": " + defaultValue + " changes when it is formatted and parsed");
         }
     }
 
-    /** A setting that needs a restart to change. */
+    private static void checkKey(String key) {
+        if (!KEY.matcher(key).matches()) {
+            throw new IllegalArgumentException("key: \"" + key + "\" (expected: a form like raft.election-timeout)");
+        }
+    }
+
+    /** Creates a setting without unit, effects or former keys. */
     public static <T> Setting<T> of(String key, SettingType<T> type, T defaultValue, String meaning) {
-        return new Setting<>(key, type, defaultValue, "", meaning, "", "", false);
+        return new Setting<>(key, type, defaultValue, "", meaning, "", "", List.of());
     }
 
-    /** The same setting, counting this. */
+    /** Returns a copy with the given unit. */
     public Setting<T> withUnit(String counted) {
-        return new Setting<>(key, type, defaultValue, counted, meaning, tooSmall, tooLarge, reloadable);
+        return new Setting<>(key, type, defaultValue, counted, meaning, tooSmall, tooLarge, formerKeys);
     }
 
-    /** The same setting, with what goes wrong at either end. */
+    /** Returns a copy that documents the effects of a value that is too small or too large. */
     public Setting<T> withEffects(String whenTooSmall, String whenTooLarge) {
-        return new Setting<>(key, type, defaultValue, unit, meaning, whenTooSmall, whenTooLarge, reloadable);
+        return new Setting<>(key, type, defaultValue, unit, meaning, whenTooSmall, whenTooLarge, formerKeys);
     }
 
-    /** The same setting with another default. */
-    public Setting<T> withDefault(T otherDefault) {
-        return new Setting<>(key, type, otherDefault, unit, meaning, tooSmall, tooLarge, reloadable);
+    /** Returns a copy that also accepts the given keys of earlier releases. */
+    public Setting<T> withFormerKeys(String... keys) {
+        return new Setting<>(key, type, defaultValue, unit, meaning, tooSmall, tooLarge, List.of(keys));
     }
 
-    /** The same setting, taking effect without a restart. */
-    public Setting<T> asReloadable() {
-        return new Setting<>(key, type, defaultValue, unit, meaning, tooSmall, tooLarge, true);
+    /** The current key, followed by the former keys. */
+    public List<String> acceptedKeys() {
+        return Stream.concat(Stream.of(key), formerKeys.stream()).toList();
     }
 
     /** Name of the environment variable: {@code RINGKV_RAFT_ELECTION_TIMEOUT}. */
     public String environmentName() {
-        return ENVIRONMENT_PREFIX
-                + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
+        return environmentNameOf(key);
     }
 
     /** Name of the command line flag: {@code --raft-election-timeout}. */
     public String flagName() {
+        return flagNameOf(key);
+    }
+
+    /** The environment variable for a current or former key. */
+    static String environmentNameOf(String key) {
+        return ENVIRONMENT_PREFIX
+                + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
+    }
+
+    /** The command line flag for a current or former key. */
+    public static String flagNameOf(String key) {
         return "--" + key.replace('.', '-');
     }
 
-    /** Whether a name is one of an environment variable of RingKV. */
+    /** Whether the name has the prefix of RingKV's environment variables. */
     static boolean isEnvironmentName(String name) {
         return name.startsWith(ENVIRONMENT_PREFIX);
     }

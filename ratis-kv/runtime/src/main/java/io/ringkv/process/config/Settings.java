@@ -19,14 +19,19 @@ public final class Settings {
     private Settings(Collection<Setting<?>> settings) {
         this.all = List.copyOf(settings);
         for (Setting<?> setting : all) {
-            if (byKey.put(setting.key(), setting) != null) {
-                throw new IllegalArgumentException("setting " + setting.key() + " twice (expected: once)");
-            }
-            Setting<?> other = byEnvironmentName.put(setting.environmentName(), setting);
-            if (other != null) {
-                throw new IllegalArgumentException("settings " + other.key() + " and " + setting.key()
-                        + " share the environment variable " + setting.environmentName());
-            }
+            setting.acceptedKeys().forEach(key -> index(key, setting));
+        }
+    }
+
+    private void index(String key, Setting<?> setting) {
+        if (byKey.put(key, setting) != null) {
+            throw new IllegalArgumentException("setting " + key + " twice (expected: once)");
+        }
+        String variable = Setting.environmentNameOf(key);
+        Setting<?> other = byEnvironmentName.put(variable, setting);
+        if (other != null) {
+            throw new IllegalArgumentException("settings " + other.key() + " and " + setting.key()
+                    + " share the environment variable " + variable);
         }
     }
 
@@ -55,30 +60,34 @@ public final class Settings {
         return all;
     }
 
-    /** The setting with this key, null if there is none. */
+    /** The setting with this current or former key, or null. */
     public @Nullable Setting<?> byKey(String key) {
         return byKey.get(key);
     }
 
-    /** The setting of this environment variable, null if there is none. */
+    /** The setting with this current or former environment variable, or null. */
     @Nullable
     Setting<?> byEnvironmentName(String name) {
         return byEnvironmentName.get(name);
     }
 
-    /** The key that was probably meant by an unknown one, null if none is near. */
+    /** The current key of the setting that an unknown key probably means, or null if no key is similar. */
     public @Nullable String nearestKey(String unknown) {
         // A group name alone is a frequent slip; any of its keys shows the form.
         String inGroup = byKey.keySet().stream()
                 .filter(key -> key.startsWith(unknown + "."))
                 .findFirst()
                 .orElse(null);
-        return inGroup == null ? NearestName.find(unknown, byKey.keySet()) : inGroup;
+        String nearest = inGroup == null ? NearestName.find(unknown, byKey.keySet()) : inGroup;
+        Setting<?> setting = nearest == null ? null : byKey.get(nearest);
+        return setting == null ? null : setting.key();
     }
 
-    /** The environment variable that was probably meant by an unknown one, null if none is near. */
+    /** The current variable of the setting that an unknown variable probably means, or null if none is similar. */
     @Nullable
     String nearestEnvironmentName(String unknown) {
-        return NearestName.find(unknown, byEnvironmentName.keySet());
+        String nearest = NearestName.find(unknown, byEnvironmentName.keySet());
+        Setting<?> setting = nearest == null ? null : byEnvironmentName.get(nearest);
+        return setting == null ? null : setting.environmentName();
     }
 }

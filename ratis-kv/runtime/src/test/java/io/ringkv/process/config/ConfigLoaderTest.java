@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
@@ -23,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The right value wins, everybody can see why, and a slip is never silently ignored. */
 class ConfigLoaderTest {
 
-    private static final Setting<Address> LISTEN =
-            Setting.of("listen", SettingTypes.address(), new Address("127.0.0.1", 7400), "Where clients connect.");
+    private static final Setting<String> LISTEN =
+            Setting.of("listen", SettingTypes.text(), "127.0.0.1:7400", "Where clients connect.");
     private static final Setting<Duration> TIMEOUT = Setting.of(
             "raft.election-timeout",
             SettingTypes.duration(Duration.ofMillis(10), Duration.ofMinutes(1)),
@@ -32,10 +31,9 @@ class ConfigLoaderTest {
             "Silence after which a follower stands for election.");
     private static final Setting<Integer> QUEUE = Setting.of(
             "shard.queue-size", SettingTypes.integer(1, 100_000), 4096, "Operations that may wait for a shard.");
-    private static final Setting<List<Address>> MANAGERS =
-            Setting.of("managers", SettingTypes.listOf(SettingTypes.address()), List.of(), "Known managers.");
-    private static final Setting<Optional<String>> LABEL =
-            Setting.of("label", SettingTypes.optional(SettingTypes.text()), Optional.empty(), "Name for people.");
+    private static final Setting<List<String>> MANAGERS =
+            Setting.of("managers", SettingTypes.listOf(SettingTypes.text()), List.of(), "Known managers.");
+    private static final Setting<String> LABEL = Setting.of("label", SettingTypes.text(), "", "Name for people.");
 
     private static final Settings SETTINGS = Settings.of(LISTEN, TIMEOUT, QUEUE, MANAGERS, LABEL);
 
@@ -70,7 +68,7 @@ class ConfigLoaderTest {
                 .file(file)
                 .load();
 
-        assertThat(config.get(LISTEN)).isEqualTo(new Address("h", 1));
+        assertThat(config.get(LISTEN)).isEqualTo("h:1");
         assertThat(config.origin(LISTEN)).hasToString("file " + file + " line 1");
         assertThat(config.get(TIMEOUT)).isEqualTo(Duration.ofSeconds(2));
         assertThat(config.origin(TIMEOUT)).hasToString("environment RINGKV_RAFT_ELECTION_TIMEOUT");
@@ -99,9 +97,9 @@ class ConfigLoaderTest {
         assertThat(config.get(TIMEOUT)).isEqualTo(Duration.ofMillis(700));
         assertThat(config.origin(TIMEOUT).place()).endsWith("line 3");
         assertThat(config.get(QUEUE)).isEqualTo(12);
-        assertThat(config.get(MANAGERS)).containsExactly(new Address("m1", 8400), new Address("::1", 8410));
-        assertThat(config.get(LABEL)).contains("rack: 7");
-        assertThat(config.get(LISTEN)).isEqualTo(new Address("localhost", 7500));
+        assertThat(config.get(MANAGERS)).containsExactly("m1:8400", "[::1]:8410");
+        assertThat(config.get(LABEL)).isEqualTo("rack: 7");
+        assertThat(config.get(LISTEN)).isEqualTo("localhost:7500");
     }
 
     @Test
@@ -169,9 +167,11 @@ class ConfigLoaderTest {
                 ErrorCode.INVALID_CONFIG_VALUE,
                 "shard.queue-size cannot be \"0\" (from flag --shard-queue-size). the least is 1.");
         refused(
-                () -> new ConfigLoader(SETTINGS).file(yaml("listen:\n")).load(),
+                () -> new ConfigLoader(SETTINGS)
+                        .file(yaml("shard.queue-size:\n"))
+                        .load(),
                 ErrorCode.INVALID_CONFIG_VALUE,
-                "listen cannot be \"\"");
+                "shard.queue-size cannot be \"\"");
     }
 
     @ParameterizedTest
@@ -267,18 +267,11 @@ class ConfigLoaderTest {
     void answersOnlyForItsOwnSettings() {
         Config config = Config.defaults(SETTINGS);
         Setting<String> foreign = Setting.of("foreign", SettingTypes.text(), "", "Of another process.");
-        Setting<String> sameKey = Setting.of("listen", SettingTypes.text(), "", "Of another type.");
+        Setting<Path> sameKey = Setting.of("listen", SettingTypes.path(), Path.of("a"), "Of another type.");
 
         assertThatThrownBy(() -> config.get(foreign)).hasMessage("setting foreign is not one of this process");
         assertThatThrownBy(() -> config.get(sameKey)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> config.origin(foreign)).isInstanceOf(IllegalArgumentException.class);
-    }
-
-    @Test
-    void takesAnotherDefaultForTheSameSetting() {
-        Config config = Config.defaults(Settings.of(TIMEOUT.withDefault(Duration.ofSeconds(3))));
-
-        assertThat(config.get(TIMEOUT)).isEqualTo(Duration.ofSeconds(3));
     }
 
     private static void refused(ThrowingCallable call, ErrorCode code, String... mentions) {

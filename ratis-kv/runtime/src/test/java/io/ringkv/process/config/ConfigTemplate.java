@@ -50,10 +50,7 @@ public final class ConfigTemplate {
         comment(
                 text,
                 "Value: " + setting.type().expected() + (setting.unit().isEmpty() ? "" : "; in " + setting.unit()));
-        comment(
-                text,
-                "Environment: " + setting.environmentName()
-                        + (setting.reloadable() ? "; can be changed while running" : ""));
+        comment(text, "Environment: " + setting.environmentName());
         String value = setting.type().format(setting.defaultValue());
         text.append('#')
                 .append(setting.key())

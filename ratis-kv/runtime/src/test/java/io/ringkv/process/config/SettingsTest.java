@@ -8,7 +8,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +26,7 @@ class SettingsTest {
     private static final Setting<Integer> QUEUE = Setting.of(
                     "shard.queue-size", SettingTypes.integer(1, 100_000), 4096, "Operations that may wait for a shard.")
             .withUnit("operations")
-            .asReloadable();
+            .withFormerKeys("shard.backlog");
 
     @Test
     void rendersEverythingAnOperatorMustKnow() {
@@ -59,7 +58,7 @@ class SettingsTest {
 
                         # Operations that may wait for a shard.
                         # Value: a whole number, 1 to 100000; in operations
-                        # Environment: RINGKV_SHARD_QUEUE_SIZE; can be changed while running
+                        # Environment: RINGKV_SHARD_QUEUE_SIZE
                         #shard.queue-size: 4096
                         """);
     }
@@ -67,16 +66,11 @@ class SettingsTest {
     /** The fear: the documented defaults are not what the file would say with the # removed. */
     @Test
     void rendersAFileThatReadsAsTheDefaults(@TempDir Path directory) throws IOException {
-        Setting<List<Address>> addresses = Setting.of(
-                "endpoints",
-                SettingTypes.listOf(SettingTypes.address()),
-                List.of(Address.parse("h:1"), Address.parse("[::1]:2")),
-                "Known doors.");
-        Setting<Optional<String>> odd = Setting.of(
-                "odd", SettingTypes.optional(SettingTypes.text()), Optional.of("a: \"b\\c\" # d"), "A strange text.");
-        Setting<Boolean> flag = Setting.of("flag", SettingTypes.flag(), true, "Yes or no.");
+        Setting<List<String>> addresses = Setting.of(
+                "endpoints", SettingTypes.listOf(SettingTypes.text()), List.of("h:1", "[::1]:2"), "Known addresses.");
+        Setting<String> odd = Setting.of("odd", SettingTypes.text(), "a: \"b\\c\" # d", "A strange text.");
         Setting<String> number = Setting.of("number", SettingTypes.text(), "007", "Text that looks like a number.");
-        Settings settings = Settings.of(LABEL, TIMEOUT, QUEUE).plus(Settings.of(addresses, odd, flag, number));
+        Settings settings = Settings.of(LABEL, TIMEOUT, QUEUE).plus(Settings.of(addresses, odd, number));
 
         String active = ConfigTemplate.render("test", settings).replaceAll("(?m)^#([a-z])", "$1");
         Config config = new ConfigLoader(settings)
@@ -133,8 +127,8 @@ class SettingsTest {
     void refusesDefaultsThatCouldNotBeConfigured() {
         assertThatThrownBy(() -> Setting.of("a", SettingTypes.integer(1, 5), 6, "Too many."))
                 .hasMessageContaining("the most is 5");
-        assertThatThrownBy(() -> Setting.of("a", SettingTypes.optional(SettingTypes.text()), Optional.of(""), "Odd."))
-                .hasMessageContaining("is not read as written");
+        assertThatThrownBy(() -> Setting.of("a", SettingTypes.listOf(SettingTypes.text()), List.of(""), "Odd."))
+                .hasMessageContaining("changes when it is formatted and parsed");
         assertThatThrownBy(() -> Setting.of("a", SettingTypes.text(), "", " ")).hasMessageContaining("meaning of a");
     }
 }

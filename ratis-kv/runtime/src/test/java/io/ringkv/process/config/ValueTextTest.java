@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sizes, durations and addresses: what is written is read again, and nothing is guessed. */
+/** Sizes and durations survive formatting and parsing, and ambiguous input is rejected. */
 class ValueTextTest {
 
     @ParameterizedTest
@@ -104,43 +104,5 @@ class ValueTextTest {
         assertThat(DurationText.format(Duration.ofMinutes(2))).isEqualTo("2m");
         assertThat(DurationText.format(Duration.ZERO)).isEqualTo("0s");
         assertThatThrownBy(() -> ByteSize.ofBytes(-1)).isInstanceOf(IllegalArgumentException.class);
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "localhost:7400, localhost, 7400",
-        "127.0.0.1:0, 127.0.0.1, 0",
-        "kv-1.example_net:65535, kv-1.example_net, 65535",
-        "[::1]:7400, ::1, 7400",
-        "[fe80::1%eth0]:7400, fe80::1%eth0, 7400",
-    })
-    void readsAddresses(String text, String host, int port) {
-        Address address = Address.parse(text);
-
-        assertThat(address).isEqualTo(new Address(host, port)).hasToString(text);
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "",
-                "localhost",
-                ":7400",
-                "localhost:",
-                "localhost:x",
-                "::1:7400",
-                "[::1]",
-                "a b:1",
-                "h:65536",
-                "h:-1"
-            })
-    void refusesOtherAddresses(String text) {
-        assertThatThrownBy(() -> Address.parse(text)).isInstanceOf(IllegalArgumentException.class);
-    }
-
-    @Test
-    void changesThePortOfAnAddress() {
-        assertThat(Address.parse("[::1]:0").withPort(7400)).hasToString("[::1]:7400");
-        assertThatThrownBy(() -> new Address("", 1)).hasMessageContaining("host");
     }
 }

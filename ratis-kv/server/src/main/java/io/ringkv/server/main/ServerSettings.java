@@ -87,61 +87,70 @@ public final class ServerSettings {
                     "Most bytes of writes that wait for one shard.")
             .withEffects("refusals at short bursts", "memory");
     static final Setting<Integer> STREAMS_MAX = Setting.of(
-                    "door.streams-max",
+                    "frontend.streams-max",
                     SettingTypes.integer(1, 1 << 16),
                     4_096,
                     "Most batch streams of clients; more are refused with TOO_MANY_CONNECTIONS.")
             .withUnit("streams")
-            .withEffects("clients are turned away", "memory");
+            .withEffects("clients are turned away", "memory")
+            .withFormerKeys("door.streams-max");
     static final Setting<ByteSize> STREAM_CREDIT = Setting.of(
-                    "door.stream-credit",
+                    "frontend.stream-credit",
                     SettingTypes.size(ByteSize.ofMebibytes(4), ByteSize.ofMebibytes(256)),
                     ByteSize.ofMebibytes(8),
                     "Bytes of unanswered requests a client may have on one stream.")
-            .withEffects("clients wait although the server has room", "one client can hold that much memory");
+            .withEffects("clients wait although the server has room", "one client can hold that much memory")
+            .withFormerKeys("door.stream-credit");
     static final Setting<ByteSize> REQUEST_BYTES_MAX = Setting.of(
-                    "door.request-bytes-max",
+                    "frontend.request-bytes-max",
                     SettingTypes.size(ByteSize.ofMebibytes(8), ByteSize.ofMebibytes(1 << 16)),
                     ByteSize.ofMebibytes(128),
                     "Memory for unanswered requests of all clients together, and as much for results they have not taken; an"
                             + " eighth of the heap at most. Beyond it requests get OVERLOADED.")
-            .withEffects("OVERLOADED under normal load", "the heap must be larger by that much");
+            .withEffects("OVERLOADED under normal load", "the heap must be larger by that much")
+            .withFormerKeys("door.request-bytes-max");
     static final Setting<ByteSize> STREAM_RESULTS = Setting.of(
-                    "door.stream-results",
+                    "frontend.stream-results",
                     SettingTypes.size(ByteSize.ofMebibytes(1), ByteSize.ofMebibytes(1_024)),
                     ByteSize.ofMebibytes(8),
                     "Bytes of results that may wait for one stream to take them. Its reads wait beyond that.")
-            .withEffects("large pages are read one after the other", "memory for each client that does not read");
+            .withEffects("large pages are read one after the other", "memory for each client that does not read")
+            .withFormerKeys("door.stream-results");
     static final Setting<Duration> DOOR_HEARTBEAT = Setting.of(
-                    "door.heartbeat",
+                    "frontend.heartbeat",
                     SettingTypes.duration(Duration.ofMillis(50), Duration.ofMillis(500)),
                     Duration.ofMillis(300),
                     "Each side of a stream says something at least this often. Clients turn away after 1 s of silence.")
-            .withEffects("idle streams cost CPU", "one late frame is taken for a dead server");
+            .withEffects("idle streams cost CPU", "one late frame is taken for a dead server")
+            .withFormerKeys("door.heartbeat");
     static final Setting<Duration> REPLICA_WAIT = Setting.of(
-                    "door.replica-wait",
+                    "frontend.replica-wait",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofSeconds(10)),
                     Duration.ofMillis(200),
                     "A read with a session token waits so long for this replica to become fresh enough; then another is asked.")
-            .withEffects("reads run from replica to replica", "reads hang on a replica that is far behind");
+            .withEffects("reads run from replica to replica", "reads hang on a replica that is far behind")
+            .withFormerKeys("door.replica-wait");
     static final Setting<Duration> DOOR_SILENCE = Setting.of(
-                    "door.silence",
+                    "frontend.idle-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(10)),
                     Duration.ofSeconds(10),
                     "A stream whose client says nothing, or takes nothing, for so long is closed.")
-            .withEffects("clients are cut off by a pause", "dead clients keep their memory");
+            .withEffects("clients are cut off by a pause", "dead clients keep their memory")
+            .withFormerKeys("door.silence");
     static final Setting<Duration> RETRY_AFTER = Setting.of(
-                    "door.retry-after",
+                    "frontend.retry-after",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofSeconds(10)),
                     Duration.ofMillis(20),
                     "How long a client is told to wait when it is refused because of too much work.")
-            .withEffects("refused clients come back at once and cost CPU", "the server idles after a burst");
+            .withEffects("refused clients come back at once and cost CPU", "the server idles after a burst")
+            .withFormerKeys("door.retry-after");
     static final Setting<Duration> SWEEP = Setting.of(
-                    "door.sweep",
+                    "frontend.expiry-interval",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofSeconds(5)),
                     Duration.ofMillis(50),
                     "How often requests that wait are looked at for the end of their time limit.")
-            .withEffects("CPU", "answers to expired requests come late");
+            .withEffects("CPU", "answers to expired requests come late")
+            .withFormerKeys("door.sweep");
     static final Setting<Duration> BARRIER_HEDGE = Setting.of(
                     "barrier.hedge",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofSeconds(10)),

@@ -13,6 +13,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ServerSettingsTest {
     private static final Path FILE = SourceTree.path("conf/server.yaml");
@@ -67,6 +69,31 @@ final class ServerSettingsTest {
 
         assertThat(config.batch().clientBytesMax())
                 .isLessThanOrEqualTo(config.door().streamCreditBytes() / 4);
+    }
+
+    /** The test kit passes its server settings through {@link ConfigLoader#flags} as well. */
+    @ParameterizedTest
+    @CsvSource({
+        "door.streams-max, frontend.streams-max, 7",
+        "door.stream-credit, frontend.stream-credit, 5MiB",
+        "door.stream-results, frontend.stream-results, 5MiB",
+        "door.request-bytes-max, frontend.request-bytes-max, 9MiB",
+        "door.heartbeat, frontend.heartbeat, 70ms",
+        "door.silence, frontend.idle-timeout, 7s",
+        "door.replica-wait, frontend.replica-wait, 70ms",
+        "door.retry-after, frontend.retry-after, 70ms",
+        "door.sweep, frontend.expiry-interval, 70ms",
+    })
+    void keysOfTheFirstReleaseStillWork(String formerKey, String key, String value) {
+        Config config = new ConfigLoader(ServerSettings.all())
+                .flags(Map.of(formerKey, value))
+                .load();
+
+        assertThat(ServerSettings.all().all())
+                .filteredOn(setting -> setting.key().equals(key))
+                .singleElement()
+                .satisfies(setting -> assertThat(config.text(setting)).isEqualTo(value));
+        assertThat(FILE).content().contains(key).doesNotContain(formerKey, "RINGKV_DOOR_");
     }
 
     @Test
