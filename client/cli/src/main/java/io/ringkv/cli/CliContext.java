@@ -11,17 +11,17 @@ import java.util.Objects;
 import java.util.function.Function;
 
 /**
- * The world around a command: streams, environment, and how a client is made. One per command line; tests and the prompt
- * of {@code dev} give their own.
+ * The streams, environment variables and client factory that a command runs with. There is one per command line; tests
+ * and the {@code dev} prompt supply their own.
  *
  * @param in standard input
- * @param out standard output: data, byte for byte
- * @param err standard error: talk
+ * @param out standard output, for data, written byte for byte
+ * @param err standard error, for messages and progress
  * @param environment environment variables
  * @param outTerminal whether standard output is a terminal
- * @param errTerminal whether standard error is a terminal: only then progress is drawn
- * @param connector makes the client of a command
- * @param keepClient the client belongs to the context, so that commands leave it open
+ * @param errTerminal whether standard error is a terminal, on which progress is redrawn in place
+ * @param connector creates the client of a command
+ * @param keepClient whether the context owns the client, so that commands must leave it open
  */
 public record CliContext(
         InputStream in,
@@ -40,10 +40,11 @@ public record CliContext(
     }
 
     /**
-     * The process as it is. Java cannot ask which streams are terminals: the launcher does, and tells.
+     * Returns the context of this process. Java cannot tell which streams are terminals, so the launcher script passes
+     * that in environment variables.
      *
-     * <p>Standard output is not {@link System#out}, which hides that it cannot be written. It has no buffer, so that what is
-     * printed is seen at once and nothing is left at the end; whoever prints much brings a buffer.
+     * <p>Standard output is not {@link System#out}, which swallows write errors. It is unbuffered, so output appears at
+     * once and nothing needs flushing at exit; commands that print a lot add their own buffer.
      */
     public static CliContext ofProcess() {
         Map<String, String> environment = System.getenv();
@@ -58,12 +59,12 @@ public record CliContext(
                 false);
     }
 
-    /** Whether standard input is a terminal: only then there is somebody to prompt. */
+    /** Whether standard input is a terminal, so that a prompt can be shown. */
     public boolean inTerminal() {
         return "1".equals(environment.get("RINGKV_IN_TERMINAL"));
     }
 
-    /** The same with a client of its own that all commands share. */
+    /** Returns a copy of this context in which all commands share the given client. */
     public CliContext withClient(RingKvClient client) {
         return new CliContext(in, out, err, environment, outTerminal, errTerminal, options -> client, true);
     }

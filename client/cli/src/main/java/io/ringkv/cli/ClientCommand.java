@@ -6,9 +6,9 @@ import io.ringkv.common.BuildVersion;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
-/** Base of commands that talk to a cluster: finds it, opens a client, closes it again. */
+/** Base class of commands that talk to a cluster. Opens a client for the command and closes it afterwards. */
 public abstract class ClientCommand extends RingKvTask {
-    /** Time limit of an operation unless said otherwise. */
+    /** Default timeout of one operation. */
     protected static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
     @Mixin
@@ -28,17 +28,17 @@ public abstract class ClientCommand extends RingKvTask {
     /** Does the work with an open client. */
     protected abstract int run(RingKvClient client, Console console) throws Exception;
 
-    /** Time limit of one operation. */
+    /** Timeout of one operation. */
     protected final Duration timeout() {
         return connectionOptions.timeout(defaultTimeout());
     }
 
-    /** Time limit when none is given. */
+    /** The timeout to use without {@code --timeout}. */
     protected Duration defaultTimeout() {
         return DEFAULT_TIMEOUT;
     }
 
-    /** Options of the client: one-shot sessions, since a command writes little and ends. */
+    /** The client's options. Sessions are one-shot, because a command writes little and then exits. */
     protected ClientOptions.Builder clientOptions() {
         return ClientOptions.builder()
                 .endpoints(connectionOptions.endpoints(context().environment()))

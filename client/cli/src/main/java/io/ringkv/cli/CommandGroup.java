@@ -6,7 +6,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** A word under which commands stand, such as {@code shard} for {@code shard list}. */
+/** A command that only groups subcommands, such as {@code shard} in {@code shard list}. */
 @Command(synopsisSubcommandLabel = "COMMAND")
 public final class CommandGroup implements Runnable {
     @Spec
@@ -16,13 +16,13 @@ public final class CommandGroup implements Runnable {
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
-            description = "This text.")
+            description = "Show this help.")
     @SuppressWarnings("unused") // Picocli acts on it
     private boolean help;
 
     private CommandGroup() {}
 
-    /** A group with its commands, for a {@link CommandProvider} that has one of its own. */
+    /** Creates a group of the given commands, for use by a {@link CommandProvider}. */
     public static CommandLine of(String name, String description, Object... commands) {
         CommandLine group = new CommandLine(new CommandGroup());
         group.getCommandSpec().name(name).usageMessage().description(description);

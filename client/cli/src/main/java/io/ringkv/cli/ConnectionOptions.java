@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** How a command reaches the cluster. */
+/** The options that tell a command how to reach the cluster. */
 public final class ConnectionOptions {
     public static final String ENDPOINTS_VARIABLE = "RINGKV_ENDPOINTS";
 
@@ -14,20 +14,19 @@ public final class ConnectionOptions {
             names = "--endpoints",
             order = HelpLayout.ORDER_CONNECTION,
             paramLabel = "HOST:PORT,...",
-            description = "Any servers or managers of the cluster; one that lives is enough. Default: "
-                    + ENDPOINTS_VARIABLE + ", else ports 7400, 7410, 7420 of this machine.")
+            description = "Addresses of servers or managers of the cluster; one reachable address is enough. Default: "
+                    + ENDPOINTS_VARIABLE + " if set, otherwise ports 7400, 7410 and 7420 on this machine.")
     private String endpoints = "";
 
     @Option(
             names = "--timeout",
             order = HelpLayout.ORDER_CONNECTION,
             paramLabel = "TIME",
-            description =
-                    "How long one operation may take, such as 500ms, 5s, 2m. Default: 5s, and more for what waits or"
-                            + " moves much.")
+            description = "Timeout of one operation, such as 500ms, 5s or 2m. Default: 5s; longer for commands "
+                    + "that wait or transfer a lot of data.")
     private @Nullable Duration timeout;
 
-    /** Endpoints: flag, else environment, else the defaults. */
+    /** Returns the endpoints from the flag, from the environment or the defaults, in that order of precedence. */
     String endpoints(Map<String, String> environment) {
         if (!endpoints.isBlank()) {
             return endpoints;
@@ -36,7 +35,7 @@ public final class ConnectionOptions {
         return variable.isBlank() ? ClientOptions.DEFAULT_ENDPOINTS : variable;
     }
 
-    /** The time limit, or the given default when none was said. */
+    /** Returns the value of {@code --timeout}, or the given default if the flag is absent. */
     public Duration timeout(Duration otherwise) {
         return timeout == null ? otherwise : timeout;
     }

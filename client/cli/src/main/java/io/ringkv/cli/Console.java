@@ -12,11 +12,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command prints with: data to standard output in the form that was asked for, talk to standard error. Data that
- * cannot be written ends the command with an {@link OutputFailure}. Used by one thread.
+ * The output of a command: data goes to standard output in the requested format, and messages go to standard error. If
+ * data cannot be written, the command ends with an {@link OutputFailure}. Used by one thread.
  */
 public final class Console {
-    /** Version of all JSON documents; within it fields are only ever added. */
+    /** Schema version of all JSON documents. Within a version, fields are only added. */
     public static final String SCHEMA = "v1";
 
     private final OutputStream out;
@@ -106,7 +106,7 @@ public final class Console {
         }
     }
 
-    /** Standard output for much data; to be buffered by the caller. */
+    /** Standard output as a stream, for bulk data. The caller must buffer it. */
     public OutputStream stream() {
         return new OutputStream() {
             @Override
@@ -121,26 +121,26 @@ public final class Console {
         };
     }
 
-    /** Says something to the person; not with {@code --quiet}. */
+    /** Prints a message to standard error, unless {@code --quiet} is set. */
     public void say(String text) {
         if (!quiet()) {
             warn(text);
         }
     }
 
-    /** Says something that must be heard. */
+    /** Prints a message to standard error, even with {@code --quiet}. */
     public void warn(String text) {
-        talk(text + "\n");
+        writeError(text + "\n");
     }
 
     /** Draws on standard error, without a line end; not with {@code --quiet}. */
     public void draw(String text) {
         if (!quiet()) {
-            talk(text);
+            writeError(text);
         }
     }
 
-    /** Everything printed so far leaves the process. */
+    /** Flushes standard output. */
     public void flush() {
         try {
             out.flush();
@@ -165,15 +165,11 @@ public final class Console {
         return color("1", text);
     }
 
-    public String dim(String text) {
-        return color("2", text);
-    }
-
     private String color(String code, String text) {
         return colored ? "\u001b[" + code + "m" + text + "\u001b[0m" : text;
     }
 
-    private void talk(String text) {
+    private void writeError(String text) {
         try {
             err.write(text.getBytes(StandardCharsets.UTF_8));
             err.flush();

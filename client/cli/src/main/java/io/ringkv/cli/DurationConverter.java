@@ -6,7 +6,7 @@ import java.time.Duration;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads durations in the way configuration writes them: {@code 500ms}, {@code 5s}, {@code 2m}. */
+/** Parses durations in the syntax of the configuration: {@code 500ms}, {@code 5s}, {@code 2m}. */
 final class DurationConverter implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {

@@ -22,8 +22,8 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Turns whatever went wrong into one message on standard error and an exit code. With {@code -o json} the message is a
- * JSON object. Stack traces only with {@code --verbose}.
+ * Converts an exception into one message on standard error and an exit code. With {@code -o json} the message is a JSON
+ * object. Stack traces are printed only with {@code --verbose}.
  */
 final class ErrorReports implements IExecutionExceptionHandler, IParameterExceptionHandler {
     @Override
@@ -31,7 +31,7 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         Throwable cause = unwrap(thrown);
         PrintWriter err = command.getErr();
         if (cause instanceof OutputFailure output && output.closedPipe()) {
-            return ExitCode.OK.value(); // whoever read our output has enough, such as `head`
+            return ExitCode.OK.value(); // the reader, such as `head`, needs no more output
         }
         RingKvException failure = describe(cause);
         report(failure, jsonWanted(arguments), err);
@@ -64,7 +64,7 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         if (cause instanceof OutputFailure output) {
             return RingKvException.builder(ErrorCode.DISK_FAILED)
                     .sentence(String.valueOf(output.getMessage()))
-                    .advice("What is there is cut off; changes that the command has made stay")
+                    .advice("The output is incomplete. Any changes that the command made remain in effect")
                     .build();
         }
         return new RingKvException(ErrorCode.INTERNAL, "The command failed unexpectedly", cause);
@@ -72,7 +72,7 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
 
     private static RingKvException describe(ParameterException thrown, CommandLine command) {
         String seeHelp = "See " + command.getCommandSpec().qualifiedName() + " --help";
-        // Picocli complains of what is missing before what is unknown; `get -x` should hear of -x, not of a KEY.
+        // Picocli reports missing arguments before unknown ones, but `get -x` should report -x, not a missing KEY.
         Optional<String> unknownFlag = command.getUnmatchedArguments().stream()
                 .filter(word -> word.startsWith("-") && word.length() > 1)
                 .findFirst();
@@ -92,8 +92,8 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
                         ? NearestName.find(word, command.getSubcommands().keySet())
                         : null;
         String problem = flag
-                ? "There is no flag '" + word + "'"
-                : expectsCommand ? "There is no command '" + word + "'" : "The argument '" + word + "' is one too many";
+                ? "Unknown flag '" + word + "'"
+                : expectsCommand ? "Unknown command '" + word + "'" : "Unexpected argument '" + word + "'";
         return RingKvException.builder(flag ? ErrorCode.UNKNOWN_FLAG : ErrorCode.INVALID_ARGUMENT)
                 .sentence(problem)
                 .advice(nearest == null ? seeHelp : "Did you mean " + nearest + "? " + seeHelp)

@@ -9,13 +9,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
 import picocli.CommandLine.Parameters;
 
-/** {@code help [COMMAND...]}: the same text as {@code COMMAND --help}. */
+/** Implements {@code ringkv help [COMMAND...]}, which prints the same text as {@code COMMAND --help}. */
 @Command(
         name = "help",
-        description = "Explain a command.",
+        description = "Show the help of a command.",
         footer = {"", "Examples:", "  ringkv help", "  ringkv help server list"})
 final class HelpCommand extends RingKvTask {
-    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "The command, of one or more words.")
+    @Parameters(arity = "0..*", paramLabel = "COMMAND", description = "The command, in one or more words.")
     private List<String> words = List.of();
 
     @Override
@@ -25,7 +25,7 @@ final class HelpCommand extends RingKvTask {
             CommandLine next = command.getSubcommands().get(word);
             if (next == null) {
                 throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                        .sentence("There is no command '" + String.join(" ", words) + "'")
+                        .sentence("Unknown command '" + String.join(" ", words) + "'")
                         .advice("See ringkv help")
                         .build();
             }

@@ -21,8 +21,8 @@ import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * How help looks, the same for all commands: what it does, examples, arguments, options of the command before those that
- * every command has. The root lists its commands by subject.
+ * Gives all help pages the same layout: description, examples, arguments, the command's own options, then the common
+ * options. The root command lists its subcommands by subject.
  */
 final class HelpLayout {
     /** The options of a command itself come first; these come after them, in this order. */
@@ -45,7 +45,7 @@ final class HelpLayout {
 
     private HelpLayout() {}
 
-    /** Lays out the help of a command line and of all its commands. Call it when all commands are there. */
+    /** Lays out the help of a command line and all its subcommands. Call it after all commands have been added. */
     static void apply(CommandLine root) {
         applyToAll(root);
         Map<String, IHelpSectionRenderer> renderers = new LinkedHashMap<>(root.getHelpSectionMap());
@@ -67,7 +67,8 @@ final class HelpLayout {
 
     private static String commandsBySubject(Help help) {
         Map<String, Map<String, Help>> groups = new LinkedHashMap<>();
-        List.of("Data", "Look", "Steer", "Run", "Other").forEach(subject -> groups.put(subject, new LinkedHashMap<>()));
+        List.of("Data", "Inspect", "Administer", "Run", "Other")
+                .forEach(subject -> groups.put(subject, new LinkedHashMap<>()));
         help.subcommands()
                 .forEach((names, command) -> Objects.requireNonNull(
                                 groups.get(subject(command.commandSpec().name())))
@@ -84,8 +85,8 @@ final class HelpLayout {
     private static String subject(String command) {
         return switch (command) {
             case "put", "get", "del", "cas", "incr", "scan", "mget", "batch", "import", "export" -> "Data";
-            case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor" -> "Look";
-            case "plan", "apply", "op" -> "Steer";
+            case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor" -> "Inspect";
+            case "plan", "apply", "op", "recover" -> "Administer";
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
             default -> "Other";
         };

@@ -8,8 +8,8 @@ import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * For an option that takes a list: said again it replaces what was said before, like any other option. Picocli would add to it,
- * and the flags that a person gives to a script would not count instead of the script's own. Stateless.
+ * Makes a repeated list option replace its earlier value, as other options do. By default Picocli appends, so flags
+ * passed to a script could not override the script's own. Stateless.
  */
 public final class LastList implements IParameterPreprocessor {
     @Override

@@ -37,7 +37,7 @@ import java.time.Duration;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
 
-/** Entry point of {@code ringkv}: gathers the commands of all modules on the class path and runs one. */
+/** Entry point of {@code ringkv}: collects the commands of all modules on the class path and runs one. */
 public final class Main {
     private Main() {}
 
@@ -46,17 +46,22 @@ public final class Main {
         System.exit(commandLine(CliContext.ofProcess()).execute(args));
     }
 
-    /** The whole command line in the given world. */
+    /** Builds the complete command tree for the given context. */
     public static CommandLine commandLine(CliContext context) {
         CommandLine root = new CommandLine(new RingKvCommand(context));
         for (CommandProvider provider : ServiceLoader.load(CommandProvider.class)) {
             provider.commands().forEach(root::addSubcommand);
         }
-        addToGroup(root, "cluster", "Create a cluster, or change it.", new BootstrapCommand(), new ClusterSetCommand());
+        addToGroup(
+                root,
+                "cluster",
+                "Create a cluster or change its settings.",
+                new BootstrapCommand(),
+                new ClusterSetCommand());
         addToGroup(
                 root,
                 "server",
-                "Run a KV server, or look after the servers.",
+                "Run a KV server, or administer the servers.",
                 new ServerListCommand(),
                 new ServerSuspicionCommand(),
                 new ServerDrainCommand(),
@@ -67,11 +72,11 @@ public final class Main {
         addToGroup(
                 root,
                 "ring",
-                "Look at the ring, now and in the past.",
+                "Show the ring and its history.",
                 new RingShowCommand(),
                 new RingHistoryCommand(),
                 new RingDiffCommand());
-        addSteeringGroups(root);
+        addAdminGroups(root);
         HelpLayout.apply(root);
         WholeNumberConverter.registerWith(root);
         ErrorReports reports = new ErrorReports();
@@ -81,17 +86,17 @@ public final class Main {
                 .setCaseInsensitiveEnumValuesAllowed(true)
                 // Keys and values may begin with @; Picocli would read arguments from a file of that name.
                 .setExpandAtFiles(false)
-                // The last one counts, so that scripts have defaults and take other values.
+                // The last value of a repeated option wins, so callers can override the defaults of a script.
                 .setOverwrittenOptionsAllowed(true)
                 .setExecutionExceptionHandler(reports)
                 .setParameterExceptionHandler(reports);
     }
 
-    private static void addSteeringGroups(CommandLine root) {
+    private static void addAdminGroups(CommandLine root) {
         addToGroup(
                 root,
                 "op",
-                "Look at what is under way, and steer it.",
+                "List, cancel, pause and resume operations such as replica moves.",
                 new OperationListCommand(),
                 new OperationShowCommand(),
                 new OperationCancelCommand(),
@@ -100,7 +105,7 @@ public final class Main {
         addToGroup(
                 root,
                 "plan",
-                "See what a change would cost before it is made.",
+                "Show what a change would cost, without making it.",
                 new PlanNowCommand(),
                 new PlanJoinCommand(),
                 new PlanDrainCommand(),
@@ -110,26 +115,26 @@ public final class Main {
         addToGroup(
                 root,
                 "explain",
-                "Say why something is as it is.",
+                "Explain the state of a shard or server.",
                 new ExplainShardCommand(),
                 new ExplainServerCommand());
         addToGroup(
                 root,
                 "manager",
-                "Run a member of the shard manager, or look after its members.",
+                "Run a shard manager, or administer the manager group.",
                 new ManagerListCommand(),
                 new ManagerAddCommand(),
                 new ManagerRemoveCommand());
-        addToGroup(root, "shard", "Look at the shards.", new ShardListCommand());
+        addToGroup(root, "shard", "List the shards.", new ShardListCommand());
         addToGroup(
                 root,
                 "recover",
-                "Bring back shards whose majority is lost for good.",
+                "Recover shards that have permanently lost their majority.",
                 new RecoverPlanCommand(),
                 new RecoverApplyCommand());
     }
 
-    /** Puts commands below a group, which may be a command of its own from another module. */
+    /** Adds commands to a group. The group may already exist as a command of another module. */
     private static void addToGroup(CommandLine root, String group, String description, Object... commands) {
         CommandLine existing = root.getSubcommands().get(group);
         if (existing == null) {

@@ -3,7 +3,7 @@ package io.ringkv.cli;
 import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
-/** The words end where a command is still to be said: the answer is the list of commands. */
+/** Thrown when a command group is called without a subcommand. The handler prints the list of subcommands. */
 final class MissingCommandException extends ParameterException {
     private static final long serialVersionUID = 1L;
 

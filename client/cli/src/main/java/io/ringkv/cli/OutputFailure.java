@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Locale;
 
-/** Standard output cannot be written: its disk is full, or whoever read it has closed it. */
+/** Thrown when standard output cannot be written, because the disk is full or the reader has closed the pipe. */
 public final class OutputFailure extends UncheckedIOException {
     private static final long serialVersionUID = 1L;
 
@@ -17,8 +17,8 @@ public final class OutputFailure extends UncheckedIOException {
     }
 
     /**
-     * Whether nobody reads any more, the only thing that goes wrong with a pipe. Java gives no error number, only the system's words,
-     * in its language.
+     * Whether the reader has closed the pipe, which is the only way a write to a pipe fails. Java exposes no error
+     * number, only the localized message of the operating system.
      */
     boolean closedPipe() {
         return toPipe || String.valueOf(getMessage()).toLowerCase(Locale.ROOT).contains("pipe");

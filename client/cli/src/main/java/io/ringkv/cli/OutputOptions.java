@@ -3,32 +3,32 @@ package io.ringkv.cli;
 import io.ringkv.cli.output.OutputFormat;
 import picocli.CommandLine.Option;
 
-/** Options about what is printed; every command has them. */
+/** The output options that every command has. */
 public final class OutputOptions {
     @Option(
             names = {"-o", "--output"},
             order = HelpLayout.ORDER_OUTPUT,
             paramLabel = "FORMAT",
             defaultValue = "table",
-            description = "Form of the output: table, json, jsonl, raw. Default: ${DEFAULT-VALUE}.")
+            description = "Output format: table, json, jsonl or raw. Default: ${DEFAULT-VALUE}.")
     private OutputFormat format = OutputFormat.TABLE;
 
     @Option(
             names = {"-q", "--quiet"},
             order = HelpLayout.ORDER_OUTPUT,
-            description = "No progress, no remarks; data and errors only.")
+            description = "Print only data and errors, without progress or informational messages.")
     private boolean quiet;
 
     @Option(
             names = {"-v", "--verbose"},
             order = HelpLayout.ORDER_OUTPUT,
-            description = "More detail, and stack traces of errors.")
+            description = "Print more detail, and stack traces of errors.")
     private boolean verbose;
 
     @Option(
             names = "--no-color",
             order = HelpLayout.ORDER_OUTPUT,
-            description = "No colours. They are off outside a terminal and with NO_COLOR set too.")
+            description = "Disable colours. They are also off outside a terminal and when NO_COLOR is set.")
     private boolean noColor;
 
     public OutputFormat format() {

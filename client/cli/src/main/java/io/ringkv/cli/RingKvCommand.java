@@ -21,10 +21,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The root command: does nothing by itself but say which commands there are. */
+/** The root command: without a subcommand, it only lists the available commands. */
 @Command(
         name = "ringkv",
-        description = "Talk to a RingKV cluster, or run one.",
+        description = "Use, administer or run a RingKV cluster.",
         synopsisSubcommandLabel = "COMMAND",
         versionProvider = VersionCommand.Provider.class,
         subcommands = {
@@ -63,14 +63,14 @@ final class RingKvCommand implements Runnable {
     @Option(
             names = {"-h", "--help"},
             usageHelp = true,
-            description = "This text.")
+            description = "Show this help.")
     @SuppressWarnings("unused") // Picocli acts on it
     private boolean help;
 
     @Option(
             names = {"-V", "--version"},
             versionHelp = true,
-            description = "The version.")
+            description = "Print the version.")
     @SuppressWarnings("unused") // Picocli acts on it
     private boolean version;
 

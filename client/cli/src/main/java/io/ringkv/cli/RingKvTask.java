@@ -10,8 +10,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Base of every command: standard options, and the console to print with. A command is one small class that extends this
- * or {@link ClientCommand}. Used by one thread, for one run.
+ * Base class of every command: provides the common options and the {@link Console}. Each command is a small class that
+ * extends this one or {@link ClientCommand}. Used by one thread, for one run.
  */
 public abstract class RingKvTask implements Callable<Integer> {
     @Spec
@@ -25,14 +25,14 @@ public abstract class RingKvTask implements Callable<Integer> {
             names = {"-h", "--help"},
             order = HelpLayout.ORDER_HELP,
             usageHelp = true,
-            description = "This text.")
+            description = "Show this help.")
     @SuppressWarnings("unused") // Picocli acts on it
     private boolean help;
 
     @Override
     public final Integer call() throws Exception {
         if (outputOptions.format() == OutputFormat.SVG && !canDraw()) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "This command has no picture to draw as svg");
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "This command does not support -o svg");
         }
         Console console = new Console(context(), outputOptions);
         try {
@@ -42,7 +42,7 @@ public abstract class RingKvTask implements Callable<Integer> {
         }
     }
 
-    /** Whether the output may be wanted as a picture. */
+    /** Whether the command supports {@code -o svg}. */
     protected boolean canDraw() {
         return false;
     }
@@ -55,7 +55,7 @@ public abstract class RingKvTask implements Callable<Integer> {
      */
     protected abstract int run(Console console) throws Exception;
 
-    /** The world around this command. */
+    /** The context in which this command runs. */
     protected final CliContext context() {
         return ((RingKvCommand) spec.root().userObject()).context();
     }

@@ -4,24 +4,23 @@ import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 
-/** A key, a value, or the beginning of one, given as text on the command line. Stateless. */
+/** Converts a key, value or prefix that was given as text on the command line to bytes. Stateless. */
 public final class TextArgument {
-    /** What Java makes of bytes that are no UTF-8: different ones would become the same key. */
+    /** Java decodes invalid UTF-8 to this character, so different arguments could become the same key. */
     private static final char REPLACEMENT = '\uFFFD';
 
     private TextArgument() {}
 
     /**
-     * Its bytes.
+     * Returns the UTF-8 bytes of the argument.
      *
-     * @throws RingKvException INVALID_ARGUMENT if it is not what was typed
+     * @throws RingKvException INVALID_ARGUMENT if the argument could not be decoded as it was typed
      */
     public static Bytes bytes(String argument) {
         if (argument.indexOf(REPLACEMENT) >= 0) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                    .sentence("\"" + argument + "\" is no UTF-8 text, or has the sign for what could not be read")
-                    .advice(
-                            "Type it where the locale is a UTF-8 one; commands with --base64 take what is no text as base64")
+                    .sentence("\"" + argument + "\" is not valid UTF-8, or contains the replacement character U+FFFD")
+                    .advice("Use a UTF-8 locale. For binary data, use --base64 with the commands that support it")
                     .build();
         }
         return Bytes.utf8(argument);

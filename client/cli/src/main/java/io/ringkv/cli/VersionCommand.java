@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 
-/** Prints the version and commit of this software, and the version of the Java it runs on. */
+/** Implements {@code ringkv version}, which prints the version and commit of RingKV and the Java version. */
 @Command(
         name = "version",
         description = "Print the version and the commit.",

@@ -4,7 +4,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reads whole numbers, and says so in words when they are none. */
+/** Parses integer arguments, with a readable error message for invalid ones. */
 final class WholeNumberConverter {
     private WholeNumberConverter() {}
 
@@ -25,8 +25,8 @@ final class WholeNumberConverter {
                 return number;
             }
         } catch (NumberFormatException e) {
-            // The same answer as for one that is out of bounds.
+            // Reported below, like a number that is out of range.
         }
-        throw new TypeConversionException("'" + text + "' is no whole number of " + smallest + " to " + greatest);
+        throw new TypeConversionException("'" + text + "' is not an integer between " + smallest + " and " + greatest);
     }
 }

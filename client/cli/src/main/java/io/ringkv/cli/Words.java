@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Splits a line into words like a shell: blanks separate, single and double quotes hold together, a backslash takes the
- * next character as it is (not inside single quotes). Threading: stateless.
+ * Splits a line into words as a shell does: whitespace separates words, single and double quotes group them, and a
+ * backslash escapes the next character except inside single quotes. Threading: stateless.
  */
 public final class Words {
     private Words() {}

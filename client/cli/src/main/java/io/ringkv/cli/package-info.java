@@ -1,5 +1,5 @@
 /**
- * The command line {@code ringkv}. Its root knows nothing of servers: further commands join through {@link
- * io.ringkv.cli.CommandProvider}. No other package may depend on this one, but for those that provide commands.
+ * The {@code ringkv} command line. This module does not depend on server code; other modules add their commands through
+ * {@link io.ringkv.cli.CommandProvider}. Only packages that provide commands may depend on this one.
  */
 package io.ringkv.cli;

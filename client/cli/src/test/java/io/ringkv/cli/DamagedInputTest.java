@@ -14,7 +14,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever is in a file that a command reads, the command does its work or says what is wrong with the file. */
+/** For any content of an input file, a command either succeeds or reports what is wrong with the file. */
 final class DamagedInputTest {
     private static final int ROUNDS = 40 * Integer.getInteger("ringkv.fuzz.times", 1);
 

@@ -42,7 +42,7 @@ final class DataCommandsTest {
     }
 
     @Test
-    void jsonMarksBytesThatAreNoText() {
+    void jsonMarksBinaryData() {
         client.put(Bytes.utf8("k"), Bytes.wrap(new byte[] {(byte) 0xff})).join();
 
         assertThat(run("get", "k", "-o", "jsonl").out())
@@ -61,11 +61,11 @@ final class DataCommandsTest {
     }
 
     @Test
-    void numbersThatAreNoneAreNamed() {
+    void invalidNumbersAreNamed() {
         CommandRun run = run("incr", "n", "five");
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("'five' is no whole number");
+        assertThat(run.err()).contains("'five' is not an integer");
     }
 
     @Test
@@ -73,7 +73,7 @@ final class DataCommandsTest {
         CommandRun run = run("scan", "--limit", "-1");
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).startsWith("INVALID_ARGUMENT: --limit -1 is below 0");
+        assertThat(run.err()).startsWith("INVALID_ARGUMENT: --limit -1 is negative");
     }
 
     @Test
@@ -96,7 +96,7 @@ final class DataCommandsTest {
         assertThat(session).exists();
     }
 
-    /** The fear: exit code 2 after the counter was raised, and a script that raises it again. */
+    /** Guards against exit code 2 after the increment was applied, which would make a script repeat it. */
     @Test
     void aSessionFileThatCannotBeWrittenIsRefusedBeforeTheWrite(@TempDir Path directory) {
         Path session = directory.resolve("none").resolve("session");
@@ -117,10 +117,10 @@ final class DataCommandsTest {
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).isEqualTo("1\n");
-        assertThat(run.err()).contains("the operation itself was done");
+        assertThat(run.err()).contains("the operation itself was executed");
     }
 
-    /** The fear: of two commands at the same time one forgets what the other has seen. */
+    /** Of two concurrent commands, neither may overwrite what the other has seen. */
     @Test
     void aSessionFileKeepsWhatOthersHaveSeenMeanwhile(@TempDir Path directory) throws IOException {
         Path session = directory.resolve("session");
@@ -134,7 +134,7 @@ final class DataCommandsTest {
                 .hasSize(2);
     }
 
-    /** The fear: the content of a file is stored, or the words in it are taken for flags. */
+    /** Picocli's @file expansion would store the file's content, or parse its words as flags. */
     @Test
     void argumentsThatBeginWithAnAtSignAreTakenAsTheyAre(@TempDir Path directory) throws IOException {
         String name = "@" + Files.writeString(directory.resolve("file"), "secret");
@@ -222,7 +222,7 @@ final class DataCommandsTest {
         assertThat(run("del", "a").exitCode()).isEqualTo(3);
     }
 
-    /** The fear: an exit code that says "not applied" after some keys are gone. */
+    /** The exit code must not mean "not applied" once some keys have been deleted. */
     @Test
     void deleteThatFailsHalfWaySaysWhatIsDone() {
         run("put", "a", "1");
@@ -236,14 +236,14 @@ final class DataCommandsTest {
     }
 
     @Test
-    void deleteOfAKeyThatIsNoTextDeletesNothing() {
+    void deleteWithAnInvalidKeyDeletesNothing() {
         run("put", "a", "1");
 
         assertThat(run("del", "a", "caf\uFFFD").exitCode()).isEqualTo(2);
         assertThat(run("get", "a").exitCode()).isZero();
     }
 
-    /** The fear: a scan that breaks off gives a document that looks complete. */
+    /** A scan that fails midway must not print a document that looks complete. */
     @Test
     void aScanThatFailsGivesNoDocument() {
         run("put", "a", "1");
@@ -255,9 +255,9 @@ final class DataCommandsTest {
         assertThat(run.out()).isEmpty();
     }
 
-    /** The fear: letters of another encoding all become the same sign, and different keys one. */
+    /** Characters of another encoding all decode to U+FFFD, which would turn different keys into one. */
     @Test
-    void whatIsNoTextIsRefusedAsAnArgument() {
+    void invalidUtf8IsRefusedAsAnArgument() {
         CommandRun run = run("put", "caf\uFFFD", "1");
 
         assertThat(run.exitCode()).isEqualTo(2);
@@ -327,7 +327,7 @@ final class DataCommandsTest {
         assertThat(run("batch", "frobnicate a").err())
                 .contains("INPUT_MALFORMED")
                 .contains("frobnicate a");
-        assertThat(run("batch", "incr a b").err()).contains("whole number");
+        assertThat(run("batch", "incr a b").err()).contains("an integer is expected");
     }
 
     @Test

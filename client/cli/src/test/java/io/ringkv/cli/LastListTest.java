@@ -21,9 +21,9 @@ final class LastListTest {
         private List<Fault> faults = List.of(Fault.MOVE);
     }
 
-    /** The fear: a script says kill, a person adds move, and both are done. */
+    /** If a script passes "kill" and its user adds "move", only "move" must apply. */
     @Test
-    void whatIsSaidLastCounts() {
+    void theLastValueWins() {
         assertThat(faults()).containsExactly(Fault.MOVE);
         assertThat(faults("--faults", "KILL,PAUSE")).containsExactly(Fault.KILL, Fault.PAUSE);
         assertThat(faults("--faults", "KILL,PAUSE", "--faults=MOVE")).containsExactly(Fault.MOVE);

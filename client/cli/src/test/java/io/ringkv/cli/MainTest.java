@@ -58,7 +58,7 @@ final class MainTest {
     @Test
     void helpOfAnUnknownCommandIsAUsageError() {
         assertThat(run("help", "shard", "lst")).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(err.toString()).startsWith("INVALID_ARGUMENT: There is no command 'shard lst'.");
+        assertThat(err.toString()).startsWith("INVALID_ARGUMENT: Unknown command 'shard lst'.");
     }
 
     @Test
@@ -67,7 +67,7 @@ final class MainTest {
         assertThat(out.toString()).isEmpty();
         assertThat(err.toString())
                 .isEqualToIgnoringNewLines(
-                        "INVALID_ARGUMENT: There is no command 'statu'. Did you mean status? See ringkv --help.");
+                        "INVALID_ARGUMENT: Unknown command 'statu'. Did you mean status? See ringkv --help.");
     }
 
     @Test
@@ -81,14 +81,14 @@ final class MainTest {
     void unknownFlagIsAUsageErrorThatNamesTheNearest() {
         assertThat(run("get", "k", "--endpoint", "x")).isEqualTo(CommandLine.ExitCode.USAGE);
         assertThat(err.toString())
-                .isEqualToIgnoringNewLines("UNKNOWN_FLAG: There is no flag '--endpoint'. Did you mean --endpoints?"
+                .isEqualToIgnoringNewLines("UNKNOWN_FLAG: Unknown flag '--endpoint'. Did you mean --endpoints?"
                         + " See ringkv get --help.");
     }
 
     @Test
-    void anArgumentTooManyIsNamed() {
+    void anUnexpectedArgumentIsNamed() {
         assertThat(run("get", "k", "second")).isEqualTo(CommandLine.ExitCode.USAGE);
-        assertThat(err.toString()).contains("The argument 'second' is one too many");
+        assertThat(err.toString()).contains("Unexpected argument 'second'");
     }
 
     @Test

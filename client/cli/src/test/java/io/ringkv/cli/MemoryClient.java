@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryClient implements RingKvClient {
     public static final ClusterId CLUSTER = new ClusterId(new UUID(1, 2));
 
-    /** The cluster that this one says it is. */
+    /** The cluster id that this client reports. */
     public ClusterId cluster = CLUSTER;
 
     private static final ShardId SHARD = new ShardId(1);
@@ -68,11 +68,11 @@ public final class MemoryClient implements RingKvClient {
     /** Ends scans after their first page; null = they go to the end. */
     public @Nullable RingKvException scanFailure;
 
-    /** What operators asked. */
+    /** The changes that were requested. */
     public final List<ChangeRequest> changes = new ArrayList<>();
 
-    /** How long the last change was to be tried. */
-    public Duration patience = Duration.ZERO;
+    /** The timeout of the last change. */
+    public Duration changeTimeout = Duration.ZERO;
 
     public ChangeReply changeReply =
             ChangeReply.newBuilder().setChanged(true).setRingEpoch(8).build();
@@ -214,7 +214,7 @@ public final class MemoryClient implements RingKvClient {
             @Override
             public CompletableFuture<ChangeReply> change(ChangeRequest request, Duration timeout) {
                 changes.add(request);
-                patience = timeout;
+                changeTimeout = timeout;
                 return refusal == null
                         ? CompletableFuture.completedFuture(changeReply)
                         : CompletableFuture.failedFuture(refusal);

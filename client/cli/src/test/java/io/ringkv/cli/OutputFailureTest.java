@@ -8,7 +8,7 @@ import java.io.OutputStream;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The fear: an export to a full disk is cut off, and its exit code says that all is well. */
+/** An export that is truncated by a full disk must not exit with code 0. */
 final class OutputFailureTest {
     private static final String FULL = "No space left on device";
     private static final String CLOSED = "Broken pipe";
@@ -37,7 +37,11 @@ final class OutputFailureTest {
         }
     }
 
-    /** The fear: `scan | head` is a failure of the disk where the system does not speak English. */
+    /**
+     * `scan
+     *
+     * <p>head` must not be reported as a disk failure where system messages are not in English.
+     */
     @Test
     void aClosedPipeEndsQuietlyInAnyLanguage() {
         client.put(Bytes.utf8("a"), Bytes.utf8("b")).join();

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** What the system says when standard output of a real process cannot be written. */
+/** Tests the operating system's errors when the standard output of a real process cannot be written. */
 @EnabledOnOs(OS.LINUX)
 final class StandardOutputIT {
     @Test
@@ -21,7 +21,7 @@ final class StandardOutputIT {
     }
 
     @Test
-    void aClosedPipeIsTakenForAReaderThatHasEnough() throws Exception {
+    void aClosedPipeIsNotAnError() throws Exception {
         Process process = version().start();
         process.getInputStream().close();
 

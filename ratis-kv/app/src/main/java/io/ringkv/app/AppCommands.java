@@ -26,7 +26,7 @@ public final class AppCommands implements CommandProvider {
                 ProcessCommand.withSettingFlags(new ServersCommand()),
                 CommandGroup.of(
                         "lab",
-                        "Prove that the store keeps its promises.",
+                        "Test the store's guarantees under load and injected faults.",
                         new LabRunCommand(),
                         new LabReplayCommand(),
                         new LabReportCommand(),

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Tells the operator of a process when the clock of its machine was set back. Used by one thread. */
+/** Warns the operator when the machine's wall clock is set back. Used by one thread. */
 final class ClockWatch {
     private static final long TOLERANCE_MILLIS = 1_000;
 
@@ -25,7 +25,7 @@ final class ClockWatch {
         this.detector = new SetBackDetector(TOLERANCE_MILLIS, wallClock.millis(), clock.nanos());
     }
 
-    /** Watches the clock of this machine, and tells the log. */
+    /** Watches this machine's clock and logs the warnings. */
     static ClockWatch ofMachine() {
         Logger log = LoggerFactory.getLogger(ClockWatch.class);
         return new ClockWatch(
@@ -34,8 +34,8 @@ final class ClockWatch {
                 notice -> log.warn("event=clock-went-backwards {}", notice.getMessage()));
     }
 
-    /** Compares; to be called about once a second. */
-    void look() {
+    /** Checks the clock. Call this about once a second. */
+    void check() {
         detector.look(wallClock.millis(), clock.nanos())
                 .ifPresent(backMillis -> operator.accept(RingKvException.builder(ErrorCode.CLOCK_WENT_BACKWARDS)
                         .sentence("The clock of this machine was set back by " + backMillis + " ms, to "

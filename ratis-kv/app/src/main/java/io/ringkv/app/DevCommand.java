@@ -23,13 +23,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code dev}: a whole cluster in this process, with a prompt. */
+/** Implements {@code ringkv dev}, which runs a whole cluster in this process and offers a prompt. */
 @Command(
         name = "dev",
         description = {
-            "Run three managers and three servers in this process, and a prompt that takes the commands of ringkv.",
-            "Commands that come through a pipe are run until one fails, as with --exec.",
-            "Data goes to a temporary directory that is deleted at the end, unless --data names one."
+            "Run three managers and three servers in this process, with a prompt for ringkv commands.",
+            "Commands from a pipe run until one fails, as with --exec.",
+            "Unless --data is given, data is kept in a temporary directory that is deleted on exit."
         },
         footer = {
             "",
@@ -39,17 +39,25 @@ import picocli.CommandLine.Option;
             "  ringkv dev --data /tmp/my-ring --shards 12"
         })
 public final class DevCommand extends RingKvTask {
-    @Option(names = "--servers", paramLabel = "N", defaultValue = "3", description = "KV servers. Default: 3.")
+    @Option(
+            names = "--servers",
+            paramLabel = "N",
+            defaultValue = "3",
+            description = "Number of KV servers. Default: 3.")
     private int servers = 3;
 
     @Option(
             names = "--managers",
             paramLabel = "N",
             defaultValue = "3",
-            description = "Managers: 1, 3 or 5. Default: 3.")
+            description = "Number of managers: 1, 3 or 5. Default: 3.")
     private int managers = 3;
 
-    @Option(names = "--shards", paramLabel = "N", defaultValue = "0", description = "Shards. Default: two per server.")
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            defaultValue = "0",
+            description = "Number of shards. Default: two per server.")
     private int shards;
 
     @Option(names = "--data", paramLabel = "DIR", description = "Keep the data in this directory.")
@@ -58,9 +66,8 @@ public final class DevCommand extends RingKvTask {
     @Option(
             names = "--exec",
             paramLabel = "COMMANDS",
-            description =
-                    "Run these commands, separated by semicolons, until one fails, and end. Exit code: that of the one"
-                            + " that failed.")
+            description = "Run these semicolon-separated commands and exit. Stops at the first command that "
+                    + "fails, and exits with its code.")
     private @Nullable String commands;
 
     @Override
@@ -75,9 +82,9 @@ public final class DevCommand extends RingKvTask {
                 return script.run(Words.ofCommands(commands));
             }
             console.say("Cluster of " + servers + " servers and " + managers
-                    + " managers is ready. Other terminals reach it with");
+                    + " managers is ready. To use it from another terminal, run");
             console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
-            console.say("Type help, any command of ringkv, or exit.");
+            console.say("Type help, any ringkv command, or exit.");
             return context().inTerminal() && context().outTerminal()
                     ? prompt(script)
                     : script.runLines(
@@ -85,13 +92,13 @@ public final class DevCommand extends RingKvTask {
         }
     }
 
-    /** A person sees what fails and goes on. */
+    /** Runs the interactive prompt, which continues after a command fails. */
     private static int prompt(CommandScript script) throws IOException {
         try (Terminal terminal = TerminalBuilder.builder().system(true).build()) {
             LineReader reader = LineReaderBuilder.builder()
                     .terminal(terminal)
                     .appName("ringkv")
-                    // An exclamation mark in a value is no history expansion.
+                    // An exclamation mark in a value must not trigger history expansion.
                     .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                     .build();
             while (true) {
@@ -106,7 +113,7 @@ public final class DevCommand extends RingKvTask {
                 if (CommandScript.isEnd(text)) {
                     return 0;
                 }
-                int unusedAsThePersonSeesIt = script.runLine(text);
+                int unusedExitCode = script.runLine(text);
             }
         }
     }

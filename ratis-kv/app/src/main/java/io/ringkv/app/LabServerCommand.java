@@ -26,20 +26,24 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code lab server}: a server in which one thing is wrong, or whom instructions reach late. For clusters of the lab. */
+/**
+ * Implements {@code ringkv lab server}, which runs a server with a deliberate defect or with delayed instructions, for
+ * the lab's clusters.
+ */
 @Command(
         name = "server",
         hidden = true,
-        description = "Run a KV server in which one thing is wrong, or whom instructions reach late. Never with data.",
+        description = "Run a KV server with a deliberate defect, or with delayed delivery of the manager's "
+                + "instructions. Never use it with real data.",
         footer = {"", "Example:", "  ringkv lab server --sabotage no-barrier --data /tmp/s1 --join 127.0.0.1:8400"})
 public final class LabServerCommand extends ProcessCommand {
-    @Option(names = "--sabotage", paramLabel = "NAME", description = "See ringkv lab sabotages.")
+    @Option(names = "--sabotage", paramLabel = "NAME", description = "The defect to inject; see ringkv lab sabotages.")
     private String sabotage = "";
 
     @Option(
             names = "--delivery",
             paramLabel = "FILE",
-            description = "Says how instructions arrive; see scripts/cluster --help, deliver.")
+            description = "A file that controls how instructions are delivered; see deliver in scripts/cluster --help.")
     private @Nullable Path delivery;
 
     @Override
@@ -84,7 +88,7 @@ public final class LabServerCommand extends ProcessCommand {
     private static Delivery read(Path file) {
         try {
             return Delivery.valueOf(Files.readString(file).strip().toUpperCase(Locale.ROOT));
-        } catch (NoSuchFileException neverTold) {
+        } catch (NoSuchFileException notConfigured) {
             return Delivery.PROMPT;
         } catch (IOException e) {
             throw new UncheckedIOException(e);

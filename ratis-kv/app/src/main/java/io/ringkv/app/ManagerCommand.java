@@ -9,12 +9,12 @@ import io.ringkv.process.config.Settings;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 
-/** {@code manager}: runs a member of the shard manager. */
+/** Implements {@code ringkv manager}, which runs a member of the manager group. */
 @Command(
         name = "manager",
         description = {
-            "Run a member of the shard manager until it is stopped. With --join it stands by",
-            "in a cluster that exists, and takes the place of a member that is down."
+            "Run a shard manager until it is stopped; with a subcommand, administer the manager group.",
+            "With --join, the manager becomes a standby of an existing cluster and replaces a " + "member that is down."
         },
         footer = {
             "",
@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
             "  ringkv manager --label m1 --data /var/lib/ringkv/m1",
             "  ringkv manager -c conf/manager.yaml -D down-after=10s",
             "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400",
-            "  ringkv manager --listen-host 10.0.0.4 --join 10.0.0.1:8400     # stands by"
+            "  ringkv manager --listen-host 10.0.0.4 --join 10.0.0.1:8400     # a standby"
         })
 final class ManagerCommand extends ProcessCommand {
 
@@ -36,7 +36,7 @@ final class ManagerCommand extends ProcessCommand {
         return new Running(ManagerSettings.configOf(config));
     }
 
-    /** A manager as the command sees it: one that was replaced while it was away goes on as a standby. */
+    /** A running manager. If it was replaced while it was down, it restarts as a standby. */
     private static final class Running implements RunningProcess {
 
         private final ManagerConfig config;
@@ -51,11 +51,11 @@ final class ManagerCommand extends ProcessCommand {
 
         private ManagerProcess follow(ManagerProcess started) {
             CompletableFuture<Void> unusedFailure = started.failure().thenAccept(failure::complete);
-            CompletableFuture<Void> unusedEnd = started.gone().thenRunAsync(this::startAnew);
+            CompletableFuture<Void> unusedEnd = started.gone().thenRunAsync(this::restart);
             return started;
         }
 
-        private synchronized void startAnew() {
+        private synchronized void restart() {
             if (isClosed) {
                 return;
             }

@@ -23,10 +23,11 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 
 /**
- * Base of commands that run a server until it is told to stop. Every setting can be given as a flag of its own, as {@code
- * -D key=value}, in the environment, or in a file.
+ * Base class of commands that run a server or manager until it is stopped. Every setting can be given as its own flag,
+ * as {@code -D key=value}, in the environment, or in a file.
  *
- * <p>SIGTERM and SIGINT stop in good order, exit code 0; a second one ends the process at once, exit code 130.
+ * <p>SIGTERM and SIGINT shut the process down gracefully, with exit code 0. A second signal halts it at once, with exit
+ * code 130.
  */
 public abstract class ProcessCommand extends RingKvTask {
     private static final int HALT_STATUS = 130;
@@ -52,13 +53,16 @@ public abstract class ProcessCommand extends RingKvTask {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "FILE",
-            description = "Settings from a YAML file; conf/ has one with all settings and what they mean.")
+            description = "Read settings from a YAML file. The files in conf/ list and describe all settings.")
     private @Nullable Path file;
 
-    @Option(names = "-D", paramLabel = "KEY=VALUE", description = "One setting by its key; like the flag of that name.")
+    @Option(
+            names = "-D",
+            paramLabel = "KEY=VALUE",
+            description = "Set one setting by its key; equivalent to the flag of the same name.")
     private Map<String, String> assignments = new LinkedHashMap<>();
 
-    /** What can be set. */
+    /** The settings that the process accepts. */
     protected abstract Settings settings();
 
     /** Starts; returns when all ports are open. */
@@ -73,7 +77,7 @@ public abstract class ProcessCommand extends RingKvTask {
                             .type(String.class)
                             .paramLabel("VALUE")
                             // A percent sign would be taken for a format.
-                            .description((setting.meaning() + standard(setting)).replace("%", "%%"))
+                            .description((setting.meaning() + defaultText(setting)).replace("%", "%%"))
                             .build());
             for (String formerKey : setting.formerKeys()) {
                 line.getCommandSpec()
@@ -87,7 +91,7 @@ public abstract class ProcessCommand extends RingKvTask {
         return line;
     }
 
-    private static <T> String standard(Setting<T> setting) {
+    private static <T> String defaultText(Setting<T> setting) {
         String text = setting.type().format(setting.defaultValue());
         return text.isEmpty() ? "" : " Default: " + text + ".";
     }
@@ -112,7 +116,7 @@ public abstract class ProcessCommand extends RingKvTask {
         console.say(process.description());
         int exitCode = await(end);
         if (asked.get()) {
-            console.say("stopping in good order; a second signal ends this process at once");
+            console.say("shutting down gracefully; a second signal stops this process immediately");
             process.close();
         } else {
             closeFailed(process, exitCode);
@@ -120,7 +124,10 @@ public abstract class ProcessCommand extends RingKvTask {
         return exitCode;
     }
 
-    /** What has failed, such as a disk, may keep the process from closing, and whoever is to start it again waits for its end. */
+    /**
+     * Closes the process, and halts the JVM if that takes too long. The cause of the failure, such as a bad disk, may
+     * block closing, while a service manager waits for the exit to restart the process.
+     */
     private static void closeFailed(RunningProcess process, int exitCode) {
         CompletableFuture<Void> end = CompletableFuture.runAsync(
                 () -> Runtime.getRuntime().halt(exitCode),
@@ -135,7 +142,7 @@ public abstract class ProcessCommand extends RingKvTask {
             try {
                 return end.get(CLOCK_CHECK_MILLIS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException e) {
-                watch.look();
+                watch.check();
             } catch (ExecutionException e) {
                 throw new IllegalStateException("the end of a process never fails", e);
             }

@@ -5,12 +5,12 @@ import java.util.concurrent.CompletableFuture;
 
 /** A server or manager that runs in this process. */
 public interface RunningProcess {
-    /** One line for people about what runs and where it listens. */
+    /** One human-readable line that says what is running and where it listens. */
     String description();
 
-    /** Completes with the reason when it cannot go on: the process then ends with the exit code of that reason. */
+    /** Completes with the cause of a fatal error. The process then exits with that error's exit code. */
     CompletableFuture<RingKvException> failure();
 
-    /** Stops in good order: hands over what it leads, then closes. Bounded in time. */
+    /** Shuts down gracefully, in bounded time: transfers its leaderships, then closes. */
     void close();
 }

@@ -9,10 +9,10 @@ import io.ringkv.server.main.ServerSettings;
 import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 
-/** {@code server}: runs a KV server. */
+/** Implements {@code ringkv server}, which runs a KV server. */
 @Command(
         name = "server",
-        description = "Run a KV server until it is stopped; or, with a subcommand, look at the servers.",
+        description = "Run a KV server until it is stopped; with a subcommand, administer the servers.",
         footer = {
             "",
             "Examples:",

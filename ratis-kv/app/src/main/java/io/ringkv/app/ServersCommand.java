@@ -19,13 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code servers}: runs several KV servers in this process. */
+/** Implements {@code ringkv servers}, which runs several KV servers in this process. */
 @Command(
         name = "servers",
         description = {
-            "Run several KV servers in one process until it is stopped: for large clusters on small machines.",
-            "Settings hold for all of them, but each keeps its data in DATA/LABEL, and its ports are ten above those of",
-            "the one before. One that cannot go on, such as a removed one, ends alone."
+            "Run several KV servers in one process until it is stopped, to try large clusters on " + "small machines.",
+            "Settings apply to all servers, but each keeps its data in DATA/LABEL and uses ports 10"
+                    + " higher than the previous one. If one server has to stop, for example because it was "
+                    + "removed, the others keep running."
         },
         footer = {
             "",
@@ -41,7 +42,7 @@ public final class ServersCommand extends ProcessCommand {
             required = true,
             split = ",",
             paramLabel = "LABEL,...",
-            description = "Names of the servers, such as s1,s2,s3.")
+            description = "Labels of the servers, such as s1,s2,s3.")
     private List<String> members = List.of();
 
     @Override
@@ -83,7 +84,8 @@ public final class ServersCommand extends ProcessCommand {
         }
         if (!texts.getOrDefault("label", "").isEmpty()) {
             throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "The labels of several servers are given by --members");
+                    ErrorCode.INVALID_ARGUMENT,
+                    "The setting label cannot be used with this command; give the labels with --members");
         }
         String label = members.get(index).strip();
         int basePort = Integer.parseInt(texts.getOrDefault("base-port", "0"));

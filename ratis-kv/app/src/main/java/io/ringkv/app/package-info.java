@@ -1,2 +1,4 @@
-/** Commands that the test kit adds to the command line. */
+/**
+ * The commands that start a process, and the provider that adds them, the benchmarks and the lab to the command line.
+ */
 package io.ringkv.app;

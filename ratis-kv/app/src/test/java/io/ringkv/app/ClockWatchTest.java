@@ -16,11 +16,11 @@ final class ClockWatchTest {
 
     @Test
     void tellsTheOperatorOfAClockThatWasSetBack() {
-        watch.look();
+        watch.check();
         assertThat(told).isEmpty();
 
         now = now.minusSeconds(3600);
-        watch.look();
+        watch.check();
 
         assertThat(told).singleElement().satisfies(failure -> {
             assertThat(failure.code()).isEqualTo(ErrorCode.CLOCK_WENT_BACKWARDS);

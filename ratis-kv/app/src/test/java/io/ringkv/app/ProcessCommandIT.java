@@ -20,13 +20,13 @@ import picocli.CommandLine.Command;
 /** Signals, sent to a process of its own. */
 final class ProcessCommandIT {
     @Test
-    void theFirstSignalStopsInGoodOrder() throws Exception {
+    void theFirstSignalShutsDownGracefully() throws Exception {
         try (Child child = new Child("orderly")) {
             child.awaitLine("runs");
 
             child.signal();
 
-            child.awaitLine("stopping in good order");
+            child.awaitLine("shutting down gracefully");
             child.awaitLine("closed");
             assertThat(child.exitCode()).isZero();
         }
@@ -37,7 +37,7 @@ final class ProcessCommandIT {
         try (Child child = new Child("endless")) {
             child.awaitLine("runs");
             child.signal();
-            child.awaitLine("stopping in good order");
+            child.awaitLine("shutting down gracefully");
 
             child.signal();
 
@@ -62,7 +62,7 @@ final class ProcessCommandIT {
             said = process.inputReader(StandardCharsets.UTF_8);
         }
 
-        /** The default time limit of tests ends it if the line never comes. */
+        /** If the line never comes, the default test timeout ends the wait. */
         void awaitLine(String beginning) throws Exception {
             String line = said.readLine();
             while (line != null && !line.startsWith(beginning)) {

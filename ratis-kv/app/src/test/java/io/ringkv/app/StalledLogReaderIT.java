@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What servers and managers log passes a queue on its way to standard error. */
+/** Tests the queue through which servers and managers log to standard error. */
 final class StalledLogReaderIT {
     private static final String GOES_ON = "goes on";
     private static final String LAST = "event=last-words";
 
-    /** The fear: a log collector stalls, and with it all threads of a server that have something to say. */
+    /** A stalled log collector must not block the server threads that log. */
     @Test
-    void nobodyWaitsForWhoReadsTheLog() throws Exception {
+    void aStalledReaderDoesNotBlockLogging() throws Exception {
         Process process = talker(10_000);
         try (var said = process.inputReader()) {
             assertThat(CompletableFuture.supplyAsync(() -> said.lines().findFirst())
@@ -29,9 +29,9 @@ final class StalledLogReaderIT {
         }
     }
 
-    /** The fear: why a process has ended is still in the queue by then. */
+    /** The reason why a process exits must not be lost in the queue. */
     @Test
-    void theLastWordsAreHeard() throws Exception {
+    void theQueueIsFlushedAtExit() throws Exception {
         Process process = talker(10);
         try (var logged = process.errorReader()) {
             assertThat(logged.lines()).last().asString().contains(LAST);

@@ -19,12 +19,12 @@ import java.util.Base64;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code apply FILE}. */
+/** Implements {@code ringkv apply FILE}. */
 @Command(
         name = "apply",
         description = {
-            "Make the change of a plan, if the ring is still the one it was made for.",
-            "Exit code 11 when it is not: look at a new plan then."
+            "Apply a saved plan, provided that the ring epoch has not changed since it was made.",
+            "If it has, the exit code is 11; make a new plan."
         },
         footer = {
             "",
@@ -34,7 +34,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class ApplyCommand extends ClientCommand {
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "A plan as -o json gives it; - for standard input.")
+    @Parameters(index = "0", paramLabel = "FILE", description = "A plan saved with -o json, or - for standard input.")
     private String file = "";
 
     @Override
@@ -42,7 +42,9 @@ public final class ApplyCommand extends ClientCommand {
         ChangeRequest request = read();
         ChangeReply reply = client.admin().change(request, timeout()).get();
         ChangeCommand.print(
-                reply, reply.getChanged() ? "The plan is being carried out." : "All was so before.", console);
+                reply,
+                reply.getChanged() ? "The plan is being applied." : "Nothing to change: the plan is already in effect.",
+                console);
         return 0;
     }
 
@@ -71,13 +73,12 @@ public final class ApplyCommand extends ClientCommand {
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The plan is damaged", e);
         } catch (com.fasterxml.jackson.core.JsonProcessingException e) {
-            throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The plan is no JSON document", e);
+            throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The plan is not valid JSON", e);
         }
         throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)
-                .sentence("The document holds no plan that can be applied")
-                .advice(
-                        "Make one: ringkv plan ... -o json. A plan that is refused, or of a join or a zone, has nothing to"
-                                + " apply.")
+                .sentence("The document contains no plan that can be applied")
+                .advice("Create one with ringkv plan ... -o json. Refused plans, and plans for a join or a zone"
+                        + " change, cannot be applied.")
                 .build();
     }
 }

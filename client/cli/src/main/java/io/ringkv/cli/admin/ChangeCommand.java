@@ -10,13 +10,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Base of commands that change the cluster. Done again they change nothing and succeed. */
+/** Base class of commands that change the cluster. They are idempotent: repeating one succeeds and changes nothing. */
 abstract class ChangeCommand extends ClientCommand {
 
     @Option(
             names = "--if-epoch",
             paramLabel = "EPOCH",
-            description = "Only if this is still the ring epoch; else exit code 11. See --plan.")
+            description = "Make the change only if the ring is still at this epoch; otherwise exit with code 11. "
+                    + "See --plan.")
     private long ringEpoch;
 
     @Override
@@ -27,11 +28,11 @@ abstract class ChangeCommand extends ClientCommand {
     }
 
     final ChangeReply change(RingKvClient client) throws Exception {
-        return client.admin().change(request().build(), patience()).get();
+        return client.admin().change(request().build(), acceptanceTimeout()).get();
     }
 
     /** How long the managers have to accept the change. */
-    Duration patience() {
+    Duration acceptanceTimeout() {
         return timeout();
     }
 
@@ -39,10 +40,10 @@ abstract class ChangeCommand extends ClientCommand {
         return change().setExpectedRingEpoch(Math.max(0, ringEpoch));
     }
 
-    /** What is asked of the manager. */
+    /** The request to send to the manager. */
     abstract ChangeRequest.Builder change();
 
-    /** What to tell a person, in a sentence. */
+    /** Describes the result in one human-readable sentence. */
     abstract String describe(ChangeReply reply);
 
     static void print(ChangeReply reply, String sentence, Console console) {

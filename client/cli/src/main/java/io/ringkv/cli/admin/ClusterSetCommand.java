@@ -9,12 +9,13 @@ import io.ringkv.rpc.ShardStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code cluster set KEY VALUE}. */
+/** Implements {@code ringkv cluster set KEY VALUE}. */
 @Command(
         name = "set",
         description = {
             "Change a setting of the running cluster.",
-            "replication-factor: replicas of each shard; changed one by one while all goes on."
+            "replication-factor: the number of replicas of each shard. Replicas are added or "
+                    + "removed one at a time, while reads and writes continue."
         },
         footer = {
             "",
@@ -36,7 +37,7 @@ public final class ClusterSetCommand extends LongChangeCommand {
     @Parameters(index = "0", paramLabel = "SETTING", description = "One of: ${COMPLETION-CANDIDATES}.")
     private Key key = Key.REPLICATION_FACTOR;
 
-    @Parameters(index = "1", paramLabel = "VALUE", description = "Its new value.")
+    @Parameters(index = "1", paramLabel = "VALUE", description = "The new value.")
     private int value;
 
     @Override
@@ -54,7 +55,7 @@ public final class ClusterSetCommand extends LongChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return reply.getChanged() ? key + " is " + value + " now." : key + " was " + value + " before.";
+        return reply.getChanged() ? key + " is now " + value + "." : key + " is already " + value + ".";
     }
 
     @Override
@@ -70,6 +71,6 @@ public final class ClusterSetCommand extends LongChangeCommand {
 
     @Override
     String howToStop() {
-        return "ringkv cluster set " + key + " with the value before";
+        return "ringkv cluster set " + key + " with the previous value";
     }
 }

@@ -13,11 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Base of changes that take long: the manager accepts them at once and works on, and this command may wait for the end. */
+/**
+ * Base class of long-running changes. The manager accepts the change at once and executes it in the background; with
+ * {@code --wait} the command waits for it to finish.
+ */
 abstract class LongChangeCommand extends PlannedChangeCommand {
 
     private static final Duration WAIT_TIMEOUT = Duration.ofMinutes(10);
-    /** Managers may just be choosing a leader, but who waits for the end wants to know soon if there are none. */
+    /** Long enough for a manager election, yet short enough to report missing managers well before the wait ends. */
     private static final Duration ACCEPTANCE_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(5);
@@ -25,8 +28,8 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
 
     @Option(
             names = "--wait",
-            description = "Wait until it is done, as long as --timeout says (default 10m). It goes on all the same when"
-                    + " this command is interrupted.")
+            description = "Wait until the change is complete, up to --timeout (default 10m). The change continues"
+                    + " if this command is interrupted.")
     private boolean wait;
 
     @Override
@@ -35,12 +38,12 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
     }
 
     @Override
-    final Duration patience() {
+    final Duration acceptanceTimeout() {
         return wait && timeout().compareTo(ACCEPTANCE_TIMEOUT) > 0 ? ACCEPTANCE_TIMEOUT : timeout();
     }
 
     @Override
-    int carryOut(RingKvClient client, Console console) throws Exception {
+    int execute(RingKvClient client, Console console) throws Exception {
         ChangeReply reply = change(client);
         if (wait) {
             await(reply, client, console);
@@ -50,21 +53,21 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
     }
 
     /**
-     * How far it has come by this status; fails if it has ended in vain.
+     * Derives the progress of the change from a status. Throws if the change was aborted.
      *
-     * @param accepted what the manager said when it accepted the change
+     * @param accepted the manager's reply when it accepted the change
      */
     abstract Progress progress(ClusterStatus status, ChangeReply accepted);
 
-    /** What to do when it takes too long. */
+    /** Tells the user how to stop the change, for the message after a timeout. */
     abstract String howToStop();
 
     /**
-     * How far a change has come.
+     * The progress of a change.
      *
-     * @param done parts that are done
-     * @param total parts there are
-     * @param text what they are, for people
+     * @param done completed parts
+     * @param total all parts
+     * @param text a human-readable description
      */
     record Progress(long done, long total, String text) {
         boolean isOver() {
@@ -76,7 +79,7 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
         long deadlineNanos = System.nanoTime() + timeout().toNanos();
         ProgressLine line = new ProgressLine(context().errTerminal(), console::draw);
         while (true) {
-            Progress progress = look(accepted, client, deadlineNanos - System.nanoTime());
+            Progress progress = poll(accepted, client, deadlineNanos - System.nanoTime());
             if (progress != null) {
                 line.show(progress.done(), progress.total(), progress.text(), System.nanoTime());
             }
@@ -87,22 +90,22 @@ abstract class LongChangeCommand extends PlannedChangeCommand {
             if (deadlineNanos - System.nanoTime() <= TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS)) {
                 line.end();
                 throw RingKvException.builder(ErrorCode.UNHEALTHY)
-                        .sentence("It is not done after " + timeout().toSeconds() + " s"
-                                + (progress == null ? "" : ": " + progress.text()))
-                        .advice("It goes on; see ringkv status. To stop it: " + howToStop() + ".")
+                        .sentence("The change is not complete after "
+                                + timeout().toSeconds() + " s" + (progress == null ? "" : ": " + progress.text()))
+                        .advice("It continues in the background; see ringkv status. To stop it: " + howToStop() + ".")
                         .build();
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
         }
     }
 
-    /** Null while the manager does not answer: it may be choosing a new leader. */
-    private @Nullable Progress look(ChangeReply accepted, RingKvClient client, long leftNanos) {
+    /** Returns null while the manager does not answer, for example during an election. */
+    private @Nullable Progress poll(ChangeReply accepted, RingKvClient client, long leftNanos) {
         ClusterStatus status;
         try {
-            Duration patience = Duration.ofNanos(
+            Duration requestTimeout = Duration.ofNanos(
                     Math.max(Duration.ofMillis(1).toNanos(), Math.min(leftNanos, ANSWER_TIMEOUT.toNanos())));
-            status = client.blocking().status(ReadOptions.defaults().withTimeout(patience));
+            status = client.blocking().status(ReadOptions.defaults().withTimeout(requestTimeout));
         } catch (RingKvException e) {
             return null;
         }

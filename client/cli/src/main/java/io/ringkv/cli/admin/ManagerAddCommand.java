@@ -8,13 +8,11 @@ import io.ringkv.rpc.PlanQuestion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code manager add MANAGER}. */
+/** Implements {@code ringkv manager add MANAGER}. */
 @Command(
         name = "add",
-        description = {
-            "Make a manager a member of the manager group: one that stands by, or one that",
-            "runs at an address and belongs to no cluster. Refused while a member is silent."
-        },
+        description = "Add a manager to the manager group: a standby, or a running manager that belongs to no"
+                + " cluster yet. Refused while a member is unresponsive.",
         footer = {"", "Examples:", "  ringkv manager add m4 --wait", "  ringkv manager add host4:8400 --plan"})
 public final class ManagerAddCommand extends LongChangeCommand {
 
@@ -33,7 +31,7 @@ public final class ManagerAddCommand extends LongChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Manager " + manager + (reply.getChanged() ? " becomes a member." : " was a member before.");
+        return "Manager " + manager + (reply.getChanged() ? " is being added to the group." : " is already a member.");
     }
 
     @Override
@@ -45,6 +43,6 @@ public final class ManagerAddCommand extends LongChangeCommand {
 
     @Override
     String howToStop() {
-        return "wait, it is given up by itself after member.change-timeout";
+        return "wait; the manager aborts it automatically after member.change-timeout";
     }
 }

@@ -7,17 +7,17 @@ import io.ringkv.common.id.ManagerId;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
 
-/** How far a change of members of the manager group has come. Stateless. */
+/** Derives the progress of a membership change of the manager group from the cluster status. Stateless. */
 final class ManagerChanges {
 
     private ManagerChanges() {}
 
     /**
-     * The progress by a status.
+     * Returns the progress that the status shows.
      *
      * @param name label, id or address of the manager
-     * @param isAddition it is to be a member in the end, or else none
-     * @throws RingKvException {@code UNHEALTHY} if the change has ended and all is as before
+     * @param isAddition true if the manager is being added, false if it is being removed
+     * @throws RingKvException {@code UNHEALTHY} if the change has ended without effect
      */
     static Progress progress(ClusterStatus status, String name, boolean isAddition) {
         boolean isMember =
@@ -30,8 +30,8 @@ final class ManagerChanges {
         }
         throw RingKvException.builder(ErrorCode.UNHEALTHY)
                 .sentence(
-                        "The change was given up: manager " + name + (isMember ? " still is" : " is not") + " a member")
-                .advice("See why: ringkv ring history --all.")
+                        "The change was aborted: manager " + name + (isMember ? " is still" : " is not") + " a member")
+                .advice("Run ringkv ring history --all to see why.")
                 .build();
     }
 

@@ -8,17 +8,15 @@ import io.ringkv.rpc.RemoveManager;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code manager remove MANAGER}. */
+/** Implements {@code ringkv manager remove MANAGER}. */
 @Command(
         name = "remove",
-        description = {
-            "Take a manager out of the manager group, or send a standby away. Its process",
-            "stops by itself. Refused where no majority of the others would be left."
-        },
+        description = "Remove a member or a standby from the manager group. Its process then stops "
+                + "automatically. Refused unless a majority of the remaining members is reachable.",
         footer = {
             "",
             "Examples:",
-            "  ringkv manager remove m2 --wait     # dead or alive",
+            "  ringkv manager remove m2 --wait     # whether it is running or not",
             "  ringkv manager remove m1 --plan"
         })
 public final class ManagerRemoveCommand extends LongChangeCommand {
@@ -41,7 +39,7 @@ public final class ManagerRemoveCommand extends LongChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Manager " + manager + (reply.getChanged() ? " is taken out." : " was taken out before.");
+        return "Manager " + manager + (reply.getChanged() ? " is being removed." : " was already removed.");
     }
 
     @Override
@@ -51,6 +49,6 @@ public final class ManagerRemoveCommand extends LongChangeCommand {
 
     @Override
     String howToStop() {
-        return "wait, it is given up by itself after member.change-timeout";
+        return "wait; the manager aborts it automatically after member.change-timeout";
     }
 }

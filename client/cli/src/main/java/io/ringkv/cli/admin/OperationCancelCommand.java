@@ -6,12 +6,12 @@ import io.ringkv.rpc.ChangeRequest;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code op cancel N}. */
+/** Implements {@code ringkv op cancel N}. */
 @Command(
         name = "cancel",
         description = {
-            "Undo an operation, as far as it can still be undone.",
-            "What it was for may be begun anew by the manager's rules."
+            "Cancel an operation and roll it back, as far as that is still possible.",
+            "The manager may start a new operation for the same reason."
         },
         footer = {"", "Example:", "  ringkv op cancel 12"})
 public final class OperationCancelCommand extends ChangeCommand {
@@ -27,6 +27,7 @@ public final class OperationCancelCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Operation " + number + (reply.getChanged() ? " is being undone." : " was over, or undone, before.");
+        return "Operation " + number
+                + (reply.getChanged() ? " is being rolled back." : " has already finished or been cancelled.");
     }
 }

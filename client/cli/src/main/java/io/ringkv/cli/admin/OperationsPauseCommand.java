@@ -5,12 +5,12 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.PauseOperations;
 import picocli.CommandLine.Command;
 
-/** {@code op pause}. */
+/** Implements {@code ringkv op pause}. */
 @Command(
         name = "pause",
         description = {
-            "Let all operations wait where it is safe, and begin no more.",
-            "Nothing is repaired or balanced until ringkv op resume."
+            "Pause all operations at their next safe point, and start no new ones.",
+            "Nothing is repaired or rebalanced until ringkv op resume."
         },
         footer = {"", "Example:", "  ringkv op pause"})
 public final class OperationsPauseCommand extends ChangeCommand {
@@ -23,6 +23,6 @@ public final class OperationsPauseCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return reply.getChanged() ? "Operations are paused." : "Operations were paused before.";
+        return reply.getChanged() ? "Operations are paused." : "Operations are already paused.";
     }
 }

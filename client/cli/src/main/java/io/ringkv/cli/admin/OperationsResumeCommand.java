@@ -5,10 +5,10 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.PauseOperations;
 import picocli.CommandLine.Command;
 
-/** {@code op resume}. */
+/** Implements {@code ringkv op resume}. */
 @Command(
         name = "resume",
-        description = "Let operations go on that were paused.",
+        description = "Resume paused operations.",
         footer = {"", "Example:", "  ringkv op resume"})
 public final class OperationsResumeCommand extends ChangeCommand {
 
@@ -19,6 +19,6 @@ public final class OperationsResumeCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return reply.getChanged() ? "Operations go on." : "Operations were not paused.";
+        return reply.getChanged() ? "Operations are resumed." : "Operations were not paused.";
     }
 }

@@ -7,7 +7,7 @@ import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.PlanQuestion;
 import org.jspecify.annotations.Nullable;
 
-/** Base of commands that say what a change would cost. They change nothing. */
+/** Base class of commands that show what a change would cost. They change nothing. */
 abstract class PlanCommand extends ClientCommand {
 
     @Override
@@ -15,10 +15,10 @@ abstract class PlanCommand extends ClientCommand {
         return PlanReport.show(client, console, question().build(), change(), timeout());
     }
 
-    /** What is to be planned. */
+    /** The change to plan. */
     abstract PlanQuestion.Builder question();
 
-    /** What makes it true; null if no command does. */
+    /** The request that makes the planned change, or null if the change cannot be applied by a command. */
     @Nullable
     ChangeRequest change() {
         return null;

@@ -6,10 +6,10 @@ import io.ringkv.rpc.PlanQuestion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan drain ID}. */
+/** Implements {@code ringkv plan drain ID}. */
 @Command(
         name = "drain",
-        description = "What it would cost to empty a server.",
+        description = "Show what draining a server would cost.",
         footer = {"", "Example:", "  ringkv plan drain s4 -o json > plan.json && ringkv apply plan.json"})
 public final class PlanDrainCommand extends PlanCommand {
 

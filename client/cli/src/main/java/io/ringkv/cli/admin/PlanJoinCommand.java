@@ -9,14 +9,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan join N}. */
+/** Implements {@code ringkv plan join N}. */
 @Command(
         name = "join",
-        description = "What it would cost if servers joined.",
+        description = "Show what adding servers would cost.",
         footer = {"", "Examples:", "  ringkv plan join 2", "  ringkv plan join 3 --zones a,b,c"})
 public final class PlanJoinCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = "N", description = "How many servers.")
+    @Parameters(index = "0", paramLabel = "N", description = "Number of servers to add.")
     private int servers;
 
     @Option(
@@ -24,7 +24,7 @@ public final class PlanJoinCommand extends PlanCommand {
             split = ",",
             preprocessor = LastList.class,
             paramLabel = "ZONE,...",
-            description = "Their zones, in turn.")
+            description = "Zones of the new servers, assigned round-robin.")
     private List<String> zones = new ArrayList<>();
 
     @Override

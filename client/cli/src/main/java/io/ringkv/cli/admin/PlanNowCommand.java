@@ -4,10 +4,10 @@ import io.ringkv.rpc.PlanNothing;
 import io.ringkv.rpc.PlanQuestion;
 import picocli.CommandLine.Command;
 
-/** {@code plan now}. */
+/** Implements {@code ringkv plan now}. */
 @Command(
         name = "now",
-        description = "What the manager would do anyway, as the cluster is now.",
+        description = "Show the operations that the manager would start for the cluster as it is now.",
         footer = {"", "Example:", "  ringkv plan now"})
 public final class PlanNowCommand extends PlanCommand {
     @Override

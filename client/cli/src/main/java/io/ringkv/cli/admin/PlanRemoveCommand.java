@@ -7,17 +7,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan remove ID}. */
+/** Implements {@code ringkv plan remove ID}. */
 @Command(
         name = "remove",
-        description = "What it would cost, and lose, to take a server out of the cluster.",
+        description = "Show what removing a server would cost, and what would be lost.",
         footer = {"", "Example:", "  ringkv plan remove s4 --force"})
 public final class PlanRemoveCommand extends PlanCommand {
 
     @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
     private String server = "";
 
-    @Option(names = "--force", description = "Although it holds replicas.")
+    @Option(names = "--force", description = "Plan the removal even if the server holds replicas.")
     private boolean force;
 
     private RemoveServer remove() {

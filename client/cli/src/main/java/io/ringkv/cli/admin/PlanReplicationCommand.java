@@ -6,10 +6,10 @@ import io.ringkv.rpc.SetReplicationFactor;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan replication-factor N}. */
+/** Implements {@code ringkv plan replication-factor N}. */
 @Command(
         name = "replication-factor",
-        description = "What it would cost to have another number of replicas.",
+        description = "Show what changing the replication factor would cost.",
         footer = {"", "Example:", "  ringkv plan replication-factor 5"})
 public final class PlanReplicationCommand extends PlanCommand {
 

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for a plan and shows it. Stateless. */
+/** Requests a plan from the manager and prints it. Stateless. */
 final class PlanReport {
 
     /** Field of the JSON document that {@code apply} reads. */
@@ -30,7 +30,7 @@ final class PlanReport {
     /**
      * Shows a plan.
      *
-     * @param change what makes it true, null if no command does
+     * @param change the request that makes the planned change, or null if there is none
      * @return exit code: SAFETY when the change is refused
      */
     static int show(
@@ -101,9 +101,9 @@ final class PlanReport {
             printCost(plan, console);
         }
         if (change != null) {
-            console.say(
-                    "Nothing is changed. To make just this change, or none: ringkv apply with this plan as -o json gives"
-                            + " it, or the command that makes it with --if-epoch " + plan.getRingEpoch() + ".");
+            console.say("Nothing was changed. To make this change only if the ring is unchanged, save the plan "
+                    + "with -o json and pass it to ringkv apply, or run the command with --if-epoch "
+                    + plan.getRingEpoch() + ".");
         }
     }
 
@@ -111,9 +111,9 @@ final class PlanReport {
         console.line("  operations            " + plan.getStepsTotal() + ", on " + plan.getShardsChanged() + " shards");
         console.line("  replicas to copy      " + plan.getReplicasCopied() + ", " + Sizes.bytes(plan.getBytesCopied()));
         console.line("  leader changes        " + plan.getLeaderChanges());
-        console.line("  fewest replicas       " + plan.getLowestReplicas() + " of a shard, on the way");
-        console.line("  time, at the limits   " + Sizes.millis(plan.getEstimatedMillis()));
-        plan.getRemainingList().forEach(finding -> console.line("  still wrong then: " + finding));
+        console.line("  fewest replicas       " + plan.getLowestReplicas() + " per shard during the change");
+        console.line("  time at rate limits   " + Sizes.millis(plan.getEstimatedMillis()));
+        plan.getRemainingList().forEach(finding -> console.line("  still unresolved: " + finding));
         printSteps(plan, console);
     }
 

@@ -5,12 +5,12 @@ import io.ringkv.rpc.RezoneServer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code plan zone ID ZONE}. */
+/** Implements {@code ringkv plan zone ID ZONE}. */
 @Command(
         name = "zone",
         description = {
-            "What it would cost if a server stood in another zone.",
-            "To make it so, start the server again with --zone."
+            "Show what moving a server to another zone would cost.",
+            "To make the change, restart the server with --zone."
         },
         footer = {"", "Example:", "  ringkv plan zone s4 rack2"})
 public final class PlanZoneCommand extends PlanCommand {

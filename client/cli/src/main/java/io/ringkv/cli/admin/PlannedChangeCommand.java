@@ -5,24 +5,24 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.PlanQuestion;
 import picocli.CommandLine.Option;
 
-/** Base of changes whose cost can be seen before. */
+/** Base class of changes that support {@code --plan}. */
 abstract class PlannedChangeCommand extends ChangeCommand {
 
-    @Option(names = "--plan", description = "Change nothing; say what it would cost, or why it is refused.")
+    @Option(
+            names = "--plan",
+            description = "Change nothing; show what the change would cost, or why it would be refused.")
     private boolean plan;
 
     @Override
     protected final int run(RingKvClient client, Console console) throws Exception {
-        return plan
-                ? PlanReport.show(client, console, plan(), request().build(), timeout())
-                : carryOut(client, console);
+        return plan ? PlanReport.show(client, console, plan(), request().build(), timeout()) : execute(client, console);
     }
 
     /** Makes the change. */
-    int carryOut(RingKvClient client, Console console) throws Exception {
+    int execute(RingKvClient client, Console console) throws Exception {
         return super.run(client, console);
     }
 
-    /** What is to be planned. */
+    /** The change to plan. */
     abstract PlanQuestion plan();
 }

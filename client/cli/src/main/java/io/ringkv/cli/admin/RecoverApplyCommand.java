@@ -7,13 +7,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code recover apply N --accept-loss}. */
+/** Implements {@code ringkv recover apply N --accept-loss}. */
 @Command(
         name = "apply",
-        description = {
-            "Let a shard whose majority is lost for good go on from the best replica left, in",
-            "a new incarnation. What only the lost replicas held is lost; see recover plan."
-        },
+        description = "Recover a shard that has permanently lost its majority. The shard restarts from the "
+                + "best surviving replica, as a new incarnation. Writes that only the lost replicas held "
+                + "are lost; see ringkv recover plan.",
         footer = {
             "",
             "Examples:",
@@ -25,10 +24,15 @@ public final class RecoverApplyCommand extends ChangeCommand {
     @Parameters(index = "0", paramLabel = "N", description = "Number of the shard.")
     private int shard;
 
-    @Option(names = "--accept-loss", description = "You have seen the plan. Without it nothing is done.")
+    @Option(
+            names = "--accept-loss",
+            description = "Confirm that you accept the data loss shown by the plan. Without this flag nothing is done.")
     private boolean acceptLoss;
 
-    @Option(names = "--from", paramLabel = "ID", description = "Server to go on from; the best by default.")
+    @Option(
+            names = "--from",
+            paramLabel = "ID",
+            description = "The server whose replica to recover from. Default: the one with the best replica.")
     private String survivor = "";
 
     @Override
@@ -42,6 +46,6 @@ public final class RecoverApplyCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Shard " + shard + " goes on in a new incarnation, with one replica until the others are made.";
+        return "Shard " + shard + " continues as a new incarnation, with one replica until the others are rebuilt.";
     }
 }

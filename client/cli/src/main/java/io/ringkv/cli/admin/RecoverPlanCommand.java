@@ -15,17 +15,16 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code recover plan [N]}. */
+/** Implements {@code ringkv recover plan [N]}. */
 @Command(
         name = "plan",
-        description = {
-            "What is left of shards whose majority is lost for good, from which server each",
-            "would go on, and exactly what would be lost. Changes nothing."
-        },
+        description = "For shards that have permanently lost their majority, show the surviving replicas, the"
+                + " server from which each shard would be recovered, and exactly what would be lost. "
+                + "Changes nothing.",
         footer = {"", "Examples:", "  ringkv recover plan", "  ringkv recover plan 12"})
 public final class RecoverPlanCommand extends ClientCommand {
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "Only this shard; all by default.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "N", description = "Show only this shard. Default: all.")
     private int shard;
 
     @Override
@@ -65,7 +64,7 @@ public final class RecoverPlanCommand extends ClientCommand {
         console.table(table);
         shard.getLossesList().forEach(console::line);
         if (shard.getRefusal().isEmpty()) {
-            console.line("To do so: ringkv recover apply " + shard.getShard() + " --accept-loss");
+            console.line("To recover it: ringkv recover apply " + shard.getShard() + " --accept-loss");
         } else {
             console.line("It cannot be recovered now. " + shard.getRefusal());
         }

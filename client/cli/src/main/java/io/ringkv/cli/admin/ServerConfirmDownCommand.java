@@ -6,13 +6,12 @@ import io.ringkv.rpc.ConfirmDown;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code server confirm-down ID}. */
+/** Implements {@code ringkv server confirm-down ID}. */
 @Command(
         name = "confirm-down",
-        description = {
-            "Confirm that a silent server is down. Needed only when many fell silent at once,",
-            "which looks like a fault elsewhere: then none is declared DOWN for a while."
-        },
+        description = "Confirm that an unresponsive server is down. This is needed only when many servers "
+                + "stop sending heartbeats at once: the manager then suspects a fault elsewhere and "
+                + "delays declaring them DOWN.",
         footer = {"", "Example:", "  ringkv server confirm-down s3"})
 public final class ServerConfirmDownCommand extends ChangeCommand {
 
@@ -27,6 +26,7 @@ public final class ServerConfirmDownCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Server " + server + (reply.getChanged() ? " is DOWN; its replicas are replaced." : " was DOWN before.");
+        return "Server " + server
+                + (reply.getChanged() ? " is DOWN; its replicas will be replaced." : " is already DOWN.");
     }
 }

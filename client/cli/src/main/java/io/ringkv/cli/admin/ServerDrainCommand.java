@@ -9,18 +9,14 @@ import io.ringkv.rpc.ServerStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code server drain ID}. */
+/** Implements {@code ringkv server drain ID}. */
 @Command(
         name = "drain",
         description = {
-            "Empty a server: its leaders go elsewhere first, then its replicas.",
-            "Reads and writes go on. Refused when those that stay are too few."
+            "Move all leaderships, and then all replicas, off a server.",
+            "Reads and writes continue. Refused if too few servers would remain."
         },
-        footer = {
-            "",
-            "Examples:",
-            "  ringkv server drain s4 --wait",
-            "  ringkv server undrain s4      # changed your mind"
+        footer = {"", "Examples:", "  ringkv server drain s4 --wait", "  ringkv server undrain s4      # stop draining"
         })
 public final class ServerDrainCommand extends LongChangeCommand {
 
@@ -45,8 +41,8 @@ public final class ServerDrainCommand extends LongChangeCommand {
     @Override
     String describe(ChangeReply reply) {
         return reply.getChanged()
-                ? "Server " + server + " is being emptied."
-                : "Server " + server + " was to be emptied before.";
+                ? "Server " + server + " is being drained."
+                : "Server " + server + " is already marked for draining.";
     }
 
     @Override
@@ -58,12 +54,12 @@ public final class ServerDrainCommand extends LongChangeCommand {
         long id = found.getServer().getServerId();
         long left = ServerStatuses.replicas(status, id);
         replicasAtFirst = Math.max(replicasAtFirst, left);
-        long underWay = status.getOperationsList().stream()
+        long inProgress = status.getOperationsList().stream()
                 .filter(operation -> operation.getSource() == id || operation.getTarget() == id)
                 .count();
         return new Progress(
                 replicasAtFirst - left,
-                replicasAtFirst + (underWay > 0 ? 1 : 0),
+                replicasAtFirst + (inProgress > 0 ? 1 : 0),
                 "server " + server + " still leads " + ServerStatuses.leaders(status, id) + " shards and holds " + left
                         + " replicas");
     }

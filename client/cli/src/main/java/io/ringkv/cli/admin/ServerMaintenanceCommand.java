@@ -10,17 +10,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code server maintenance ID on|off}. */
+/** Implements {@code ringkv server maintenance ID on|off}. */
 @Command(
         name = "maintenance",
-        description = {
-            "Work on a server: its leaders go elsewhere, and what it lacks meanwhile is",
-            "not repaired. Ends by itself when the time is over."
-        },
+        description = "Start or end maintenance of a server. Its leaderships move to other servers, and its "
+                + "replicas are not replaced while it is away. Maintenance ends automatically when its "
+                + "time expires.",
         footer = {"", "Examples:", "  ringkv server maintenance s2 on --for 30m", "  ringkv server maintenance s2 off"})
 public final class ServerMaintenanceCommand extends PlannedChangeCommand {
 
-    /** Begin or end. */
+    /** Whether maintenance starts or ends. */
     enum Mark {
         ON,
         OFF;
@@ -34,18 +33,18 @@ public final class ServerMaintenanceCommand extends PlannedChangeCommand {
     @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
     private String server = "";
 
-    @Parameters(index = "1", paramLabel = "on|off", description = "Begin, or end.")
+    @Parameters(index = "1", paramLabel = "on|off", description = "Start or end maintenance.")
     private Mark mark = Mark.ON;
 
     @Option(
             names = "--for",
             paramLabel = "TIME",
-            description = "How long at most, such as 30m; a day is the longest. Default: 30m.")
+            description = "Maximum duration of the maintenance, up to one day. Default: 30m.")
     private Duration time = Duration.ofMinutes(30);
 
     @Override
     ChangeRequest.Builder change() {
-        // Nothing would end the work at once, and is therefore not taken for a time.
+        // Zero means "end maintenance" to the manager, so the duration is at least 1 ms.
         long millis = mark == Mark.ON ? Math.max(1, time.toMillis()) : 0;
         return ChangeRequest.newBuilder()
                 .setMaintainServer(MaintainServer.newBuilder().setServer(server).setMillis(millis));
@@ -61,10 +60,10 @@ public final class ServerMaintenanceCommand extends PlannedChangeCommand {
     @Override
     String describe(ChangeReply reply) {
         if (mark == Mark.ON) {
-            return "Maintenance of server " + server + " for " + time.toMinutes() + " min at most.";
+            return "Server " + server + " is in maintenance for at most " + time.toMinutes() + " min.";
         }
         return reply.getChanged()
-                ? "Maintenance of server " + server + " is over."
+                ? "Maintenance of server " + server + " has ended."
                 : "Server " + server + " was not in maintenance.";
     }
 }

@@ -8,18 +8,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code server remove ID}. */
+/** Implements {@code ringkv server remove ID}. */
 @Command(
         name = "remove",
         description = {
-            "Take a server out of the cluster, for ever. Its process stops by itself.",
-            "Refused while it holds replicas: drain it first."
+            "Remove a server from the cluster permanently. Its process then stops automatically.",
+            "Refused while the server holds replicas: drain it first."
         },
         footer = {
             "",
             "Examples:",
             "  ringkv server drain s4 --wait && ringkv server remove s4",
-            "  ringkv server remove s4 --force     # it is DOWN and never comes back"
+            "  ringkv server remove s4 --force     # it is DOWN and will not return"
         })
 public final class ServerRemoveCommand extends PlannedChangeCommand {
 
@@ -28,8 +28,9 @@ public final class ServerRemoveCommand extends PlannedChangeCommand {
 
     @Option(
             names = "--force",
-            description = "Although it holds replicas: only while it is DOWN, and if all its shards keep a healthy"
-                    + " majority. Its replicas are replaced; it can never come back with them.")
+            description = "Remove the server even though it holds replicas. Allowed only if it is DOWN and all "
+                    + "its shards keep a healthy majority. Its replicas are replaced, and it can never rejoin"
+                    + " with its data.")
     private boolean force;
 
     @Override
@@ -47,6 +48,6 @@ public final class ServerRemoveCommand extends PlannedChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Server " + server + (reply.getChanged() ? " is removed." : " was removed before.");
+        return "Server " + server + (reply.getChanged() ? " is removed." : " was already removed.");
     }
 }

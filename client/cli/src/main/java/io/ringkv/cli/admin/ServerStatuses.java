@@ -8,12 +8,12 @@ import io.ringkv.rpc.ShardStatus;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds what a status says of one server. Stateless. */
+/** Looks up one server in a cluster status. Stateless. */
 final class ServerStatuses {
 
     private ServerStatuses() {}
 
-    /** The server of this label, or else of this id; of two under a label the one that is not removed. */
+    /** Finds the server with this label or id. If several match, prefers one that is not removed. */
     static Optional<ServerStatus> find(ClusterStatus status, String name) {
         List<ServerStatus> named = status.getServersList().stream()
                 .filter(server -> server.getServer().getLabel().equals(name)

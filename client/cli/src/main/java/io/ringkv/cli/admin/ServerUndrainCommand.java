@@ -6,12 +6,12 @@ import io.ringkv.rpc.DrainServer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code server undrain ID}. */
+/** Implements {@code ringkv server undrain ID}. */
 @Command(
         name = "undrain",
         description = {
-            "Keep a server that was to be emptied.",
-            "What has left it comes back only as far as balance brings it."
+            "Stop draining a server and keep it in the cluster.",
+            "Replicas that have already moved return only through normal rebalancing."
         },
         footer = {"", "Example:", "  ringkv server undrain s4"})
 public final class ServerUndrainCommand extends ChangeCommand {
@@ -27,6 +27,6 @@ public final class ServerUndrainCommand extends ChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return "Server " + server + (reply.getChanged() ? " is kept." : " was not being emptied.");
+        return "Server " + server + (reply.getChanged() ? " is no longer being drained." : " was not being drained.");
     }
 }

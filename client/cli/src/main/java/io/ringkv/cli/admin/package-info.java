@@ -1,4 +1,4 @@
-/** Commands that change the cluster through its shard manager, and wait for what follows. */
+/** Commands that change the cluster through the shard manager, and optionally wait for the change to finish. */
 @NullMarked
 package io.ringkv.cli.admin;
 

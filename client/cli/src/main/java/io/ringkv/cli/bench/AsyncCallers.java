@@ -11,8 +11,9 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * Callers in any number, each with a callback and one operation at a time, who share some clients and one book: so that a
- * hundred thousand of them fit into a process. One that is refused stays away as long as it is told to, and no longer.
+ * Runs any number of callback-driven callers, each with one operation in flight. They share a few clients and one
+ * {@link Tally}, so that a hundred thousand fit into one process. A rejected caller backs off for exactly the
+ * retry-after time that it is given.
  *
  * <p>One object per measurement; {@link #run} on one thread.
  */
@@ -23,14 +24,14 @@ final class AsyncCallers {
     private volatile boolean stopped;
 
     /**
-     * What a crowd has met.
+     * The result of one measurement.
      *
-     * @param callers how many they were
+     * @param callers number of callers
      * @param seconds length of the measurement, without warm-up
-     * @param latencyNanos of the operations that succeeded
-     * @param failures how often each error came, warm-up included
+     * @param latencyNanos latencies of the successful operations
+     * @param failures count of each error, including the warm-up
      */
-    record Experience(int callers, double seconds, Histogram latencyNanos, Map<ErrorCode, Long> failures) {
+    record Result(int callers, double seconds, Histogram latencyNanos, Map<ErrorCode, Long> failures) {
         double operationsPerSecond() {
             return latencyNanos.getTotalCount() / seconds;
         }
@@ -45,8 +46,8 @@ final class AsyncCallers {
         this.data = data;
     }
 
-    /** Lets so many callers work for a while, and waits until each has its last answer. */
-    Experience run(List<RingKvClient> clients, int callers, long warmUpMillis, long measureMillis, long seed)
+    /** Runs the given number of callers for the given time, then waits for the last reply of each. */
+    Result run(List<RingKvClient> clients, int callers, long warmUpMillis, long measureMillis, long seed)
             throws InterruptedException {
         SplittableRandom seeds = new SplittableRandom(seed);
         List<Caller> all = new ArrayList<>();
@@ -65,6 +66,6 @@ final class AsyncCallers {
         all.forEach(caller -> caller.ended().join());
         window.failures().forEach((code, count) -> failures.merge(code, count, Long::sum));
         tally.next().failures().forEach((code, count) -> failures.merge(code, count, Long::sum));
-        return new Experience(callers, seconds, window.latencyNanos(), failures);
+        return new Result(callers, seconds, window.latencyNanos(), failures);
     }
 }

@@ -18,13 +18,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bench}. */
+/** Implements {@code ringkv bench}. */
 @Command(
         name = "bench",
         description = {
-            "Measure a running cluster: N callers in this process, each with one operation at a time.",
-            "Writes keys that begin with bench/. The servers should be warm: the first minute of a Java process is slow.",
-            "With --during it measures what a change of the cluster does to the load."
+            "Benchmark a running cluster with N callers in this process, each with one operation in" + " flight.",
+            "Writes keys that start with bench/. Warm the servers up first: a JVM is slow during "
+                    + "its first minute.",
+            "With --during, measures how a cluster change affects the load."
         },
         footer = {
             "",
@@ -42,7 +43,7 @@ public final class BenchCommand extends ClientCommand {
             split = ",",
             preprocessor = LastList.class,
             paramLabel = "W",
-            description = "${COMPLETION-CANDIDATES}; several with commas. Default: put,get,mix.")
+            description = "Comma-separated workloads: ${COMPLETION-CANDIDATES}. Default: put,get,mix.")
     private List<Workload> workloads = List.of(Workload.values());
 
     @Option(
@@ -50,34 +51,44 @@ public final class BenchCommand extends ClientCommand {
             split = ",",
             preprocessor = LastList.class,
             paramLabel = "N",
-            description = "Operations under way at a time; several numbers with commas. Default: 64.")
+            description = "Number of concurrent operations; separate several numbers with commas. Default: 64.")
     private List<Integer> callers = List.of(64);
 
     @Option(
             names = "--style",
             paramLabel = "STYLE",
-            description =
-                    "How callers wait for answers: ${COMPLETION-CANDIDATES}. blocking: a thread each, as most programs do;"
-                            + " async: a callback each. Default: blocking.")
+            description = "How callers wait for replies: ${COMPLETION-CANDIDATES}. blocking uses one thread per "
+                    + "caller, as most programs do; async uses callbacks. Default: blocking.")
     private CallerStyle style = CallerStyle.BLOCKING;
 
     @Option(names = "--time", paramLabel = "TIME", description = "Length of each measurement. Default: 10s.")
     private Duration time = Duration.ofSeconds(10);
 
-    @Option(names = "--warm-up", paramLabel = "TIME", description = "Load before each measurement. Default: 5s.")
+    @Option(
+            names = "--warm-up",
+            paramLabel = "TIME",
+            description = "Warm-up time before each measurement. Default: 5s.")
     private Duration warmUp = Duration.ofSeconds(5);
 
     @Option(
             names = "--keys",
             paramLabel = "N",
             defaultValue = "100000",
-            description = "Different keys. Default: 100000.")
+            description = "Number of distinct keys. Default: 100000.")
     private int keys = 100_000;
 
-    @Option(names = "--key-bytes", paramLabel = "N", defaultValue = "16", description = "Default: 16.")
+    @Option(
+            names = "--key-bytes",
+            paramLabel = "N",
+            defaultValue = "16",
+            description = "Key size in bytes. Default: 16.")
     private int keyBytes = 16;
 
-    @Option(names = "--value-bytes", paramLabel = "N", defaultValue = "128", description = "Default: 128.")
+    @Option(
+            names = "--value-bytes",
+            paramLabel = "N",
+            defaultValue = "128",
+            description = "Value size in bytes. Default: 128.")
     private int valueBytes = 128;
 
     @Option(
@@ -89,13 +100,17 @@ public final class BenchCommand extends ClientCommand {
     @Option(
             names = "--during",
             paramLabel = "COMMANDS",
-            description =
-                    "Commands of ringkv, separated by semicolons, that run in this process under the load. Measured are the"
-                            + " time before them (--time), the time they take, so give --wait to those that know it, and"
-                            + " --time after. May be repeated: one after the other, for each workload.")
+            description = "Semicolon-separated ringkv commands to run in this process under load. Three phases "
+                    + "are measured: before the commands (for --time), while they run, and after them (for "
+                    + "--time). Pass --wait to commands that support it. If the option is repeated, the "
+                    + "changes run one after the other for each workload.")
     private List<String> during = List.of();
 
-    @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Of the random keys. Default: 1.")
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            defaultValue = "1",
+            description = "Seed for the random choice of keys. Default: 1.")
     private long seed = 1;
 
     @Override
@@ -139,7 +154,7 @@ public final class BenchCommand extends ClientCommand {
         return failures ? ExitCode.UNHEALTHY.value() : 0;
     }
 
-    /** Makes a change under load; returns its exit code, and adds what was measured when that is 0. */
+    /** Makes a change under load and returns its exit code. On success, adds the measurements to the results. */
     private int change(ClusterChange change, ClosedLoop load, List<ChangeResult> results, Console console)
             throws InterruptedException {
         AtomicInteger exitCode = new AtomicInteger();
@@ -171,13 +186,13 @@ public final class BenchCommand extends ClientCommand {
         for (int number : callers) {
             if (number < 1 || number > MOST_CALLERS) {
                 throw new RingKvException(
-                        ErrorCode.INVALID_ARGUMENT, "--callers " + number + " is out of bounds: 1 to " + MOST_CALLERS);
+                        ErrorCode.INVALID_ARGUMENT, "--callers " + number + " is out of range: 1 to " + MOST_CALLERS);
             }
         }
         for (Duration duration : List.of(time, warmUp)) {
             if (duration.isNegative() || duration.compareTo(LONGEST) > 0) {
                 throw new RingKvException(
-                        ErrorCode.INVALID_ARGUMENT, "A measurement lasts at most 1h, not " + duration);
+                        ErrorCode.INVALID_ARGUMENT, "A measurement may last at most 1h, not " + duration);
             }
         }
     }

@@ -4,7 +4,7 @@ import io.ringkv.client.Bytes;
 import java.nio.ByteBuffer;
 
 /**
- * Keys and values of a bench run: always the same for the same numbers. Immutable.
+ * Generates the keys and values of a benchmark, deterministically. Immutable.
  *
  * @param keys how many different keys
  * @param keyBytes length of each key, 16 or more

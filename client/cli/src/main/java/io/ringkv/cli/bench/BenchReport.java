@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Prints what was measured. Stateless. */
+/** Prints benchmark results. Stateless. */
 final class BenchReport {
     private BenchReport() {}
 
@@ -73,7 +73,7 @@ final class BenchReport {
         console.table(table);
     }
 
-    /** What a change did, in a line for people. */
+    /** Summarizes the effect of a change in one human-readable line. */
     static String line(ChangeResult result) {
         BenchResult during = result.during();
         return String.format(

@@ -7,7 +7,7 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one measurement found.
+ * The result of one benchmark measurement.
  *
  * @param workload what was done
  * @param style how callers wait for their answers

@@ -11,10 +11,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One caller: sends its next operation when it has the answer to the last.
+ * One benchmark caller, which sends its next operation when it has the reply to the previous one.
  *
- * <p>Threading: one operation at a time, each begun after the answer to the one before; so the fields need no lock,
- * whichever thread brings the answers.
+ * <p>Threading: operations never overlap, so the fields need no lock, whichever thread delivers the replies.
  */
 final class Caller {
     private static final long REFUSED_MILLIS = 1;
@@ -57,7 +56,7 @@ final class Caller {
         ended.complete(null);
     }
 
-    /** Calls until it is told to stop, from the threads that bring the answers; after a refusal it waits as told. */
+    /** Calls until told to stop, from the threads that deliver the replies. Honours retry-after on a rejection. */
     void runAsync() {
         while (!stopped.getAsBoolean() && !ended.isDone()) {
             CompletableFuture<?> operation = begin();
@@ -72,7 +71,7 @@ final class Caller {
                 });
                 return;
             }
-            // Already here: a loop, because callbacks within callbacks would fill the stack.
+            // Already complete: loop, because nested callbacks would overflow the stack.
             answered(operation.handle((result, error) -> error).join());
         }
         ended.complete(null);
@@ -83,8 +82,8 @@ final class Caller {
         try {
             return workload.start(client, data, random.nextLong());
         } catch (RuntimeException e) {
-            // Refused at once, such as for too much that is unanswered: to ask again at once would only take time from
-            // others.
+            // The client rejected the call, for example because its queue is full. An immediate retry would only take
+            // CPU time from other callers.
             return CompletableFuture.runAsync(
                     () -> {
                         throw e;
@@ -98,7 +97,7 @@ final class Caller {
         return CompletableFuture.delayedExecutor(millis, TimeUnit.MILLISECONDS, Runnable::run);
     }
 
-    /** Returns how long it was told to stay away, in milliseconds. */
+    /** Records the reply and returns its retry-after time in milliseconds, or 0. */
     private long answered(@Nullable Throwable error) {
         Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
         if (cause == null) {
@@ -112,7 +111,7 @@ final class Caller {
         return 0;
     }
 
-    /** Done when the caller has stopped; failed if it met something that is no error of the store. */
+    /** Completes when the caller has stopped; fails if it met an exception other than a {@link RingKvException}. */
     CompletableFuture<Void> ended() {
         return ended;
     }

@@ -4,7 +4,9 @@ import java.util.Locale;
 
 /** How the callers of a measurement wait for their answers. */
 public enum CallerStyle {
-    /** A thread each, which sleeps until the answer is here: most programs. Costs two changes of thread per operation. */
+    /**
+     * One thread per caller, blocked until the reply, as in most programs. Costs two context switches per operation.
+     */
     BLOCKING,
     /** A callback each, on the client's own threads: the next operation is sent from where the answer arrived. */
     ASYNC;

@@ -5,7 +5,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a change of the cluster did to a load.
+ * The effect of a cluster change on a running load.
  *
  * @param change the commands that made it
  * @param before the load before it
@@ -16,12 +16,12 @@ record ChangeResult(String change, BenchResult before, BenchResult during, Bench
     private static final double TYPICAL = 50;
     private static final double TAIL = 99;
 
-    /** Throughput of a phase as a share of that before; NaN when there was none before. */
+    /** Throughput of a phase relative to that before the change; NaN if no operation succeeded before. */
     double throughputShare(BenchResult phase) {
         return before.operations() == 0 ? Double.NaN : phase.operationsPerSecond() / before.operationsPerSecond();
     }
 
-    /** How many times the 99th percentile of before a phase has; NaN when there was none before. */
+    /** The 99th percentile of a phase relative to that before the change; NaN if no operation succeeded before. */
     double tailFactor(BenchResult phase) {
         return before.operations() == 0 ? Double.NaN : phase.percentileMillis(TAIL) / before.percentileMillis(TAIL);
     }

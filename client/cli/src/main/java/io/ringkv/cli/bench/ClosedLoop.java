@@ -7,11 +7,11 @@ import java.util.OptionalDouble;
 import java.util.SplittableRandom;
 
 /**
- * N callers in one process; each sends its next operation when it has the answer to the last. Latencies are those of a
- * closed loop: when the servers stall, fewer operations are sent, so the high percentiles tell less than they would at a
+ * A closed-loop load of N callers in one process: each sends its next operation when it has the reply to the previous
+ * one. When the servers stall, fewer operations are sent, so the high percentiles are lower than they would be at a
  * fixed rate (coordinated omission).
  *
- * <p>The load goes on until it is closed; meanwhile any number of steps may be measured. Used by one thread.
+ * <p>The load runs until it is closed, and any number of steps may be measured meanwhile. Used by one thread.
  */
 final class ClosedLoop implements AutoCloseable {
     private final Workload workload;
@@ -21,7 +21,7 @@ final class ClosedLoop implements AutoCloseable {
     private final List<Caller> callers = new ArrayList<>();
     private volatile boolean stopped;
 
-    /** What goes on during a measurement. */
+    /** The activity that a measurement spans. */
     @FunctionalInterface
     interface Step {
         /** Returns when the measurement is to end. */
@@ -62,7 +62,7 @@ final class ClosedLoop implements AutoCloseable {
         thread.start();
     }
 
-    /** What is answered while a step runs. Failures since the last measurement count too. */
+    /** Measures the replies that arrive while a step runs. Failures since the last measurement count too. */
     BenchResult measure(Step step) throws InterruptedException {
         OptionalDouble cpuBefore = servers.seconds();
         Tally.Window unmeasured = tally.next();
@@ -84,7 +84,7 @@ final class ClosedLoop implements AutoCloseable {
                         : OptionalDouble.empty());
     }
 
-    /** Ends the load; throws if a caller met something that is no error of the store. */
+    /** Stops the load; throws if a caller met an exception other than a RingKV error. */
     @Override
     public void close() {
         stopped = true;

@@ -7,8 +7,8 @@ import io.ringkv.client.RingKvClient;
 import java.util.List;
 
 /**
- * Commands of {@code ringkv} that run in the process that measures: a process of their own would take the time of a core
- * from the servers that are measured. Used by one thread.
+ * Runs {@code ringkv} commands inside the benchmark process. A separate JVM would take CPU time from the servers being
+ * measured. Used by one thread.
  */
 final class ClusterChange {
     private final String text;
@@ -19,12 +19,12 @@ final class ClusterChange {
      * Prepares the commands.
      *
      * @param text one or more, separated by semicolons
-     * @param context of the command that measures; what they print goes to its standard error
+     * @param context the context of the benchmark command; the commands print to its standard error
      */
     ClusterChange(String text, RingKvClient client, CliContext context) {
         this.text = text;
         this.commands = Words.ofCommands(text);
-        CliContext talk = new CliContext(
+        CliContext toStandardError = new CliContext(
                 context.in(),
                 context.err(),
                 context.err(),
@@ -33,7 +33,7 @@ final class ClusterChange {
                 false,
                 context.connector(),
                 false);
-        this.script = new CommandScript(Main.commandLine(talk.withClient(client)), problem -> {});
+        this.script = new CommandScript(Main.commandLine(toStandardError.withClient(client)), problem -> {});
     }
 
     /** Runs the commands until one fails; returns its exit code, 0 if none did. */

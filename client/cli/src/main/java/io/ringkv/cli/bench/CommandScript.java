@@ -8,15 +8,15 @@ import java.util.List;
 import java.util.function.Consumer;
 import picocli.CommandLine;
 
-/** Runs commands one after the other until one fails: what follows may depend on it. Used by one thread. */
+/** Runs commands in order and stops at the first failure, since later ones may depend on it. Used by one thread. */
 public final class CommandScript {
     private final CommandLine line;
     private final Consumer<String> warn;
 
     /**
-     * Runs nothing yet.
+     * Creates a runner for the given command line.
      *
-     * @param warn takes what is wrong with a line that cannot be taken apart into commands
+     * @param warn receives the error message for a line that cannot be split into commands
      */
     public CommandScript(CommandLine line, Consumer<String> warn) {
         this.line = line;
@@ -44,7 +44,7 @@ public final class CommandScript {
         }
     }
 
-    /** The same for all lines up to the end, or to one that says so. */
+    /** The same for all lines, up to the end of the input or a line {@code exit} or {@code quit}. */
     public int runLines(BufferedReader lines) throws IOException {
         String text = lines.readLine();
         while (text != null && !isEnd(text)) {

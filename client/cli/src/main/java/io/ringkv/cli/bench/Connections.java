@@ -6,7 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** The clients that the callers of a bench share: one that is somebody else's, and others on one thread of their own. */
+/** The clients that benchmark callers share: the command's own client, plus others that share one event loop. */
 final class Connections implements AutoCloseable {
     private final EventLoops loops;
     private final List<RingKvClient> clients = new ArrayList<>();
@@ -17,11 +17,11 @@ final class Connections implements AutoCloseable {
     }
 
     /**
-     * Opens as many as are wanted.
+     * Opens additional clients until there are {@code count}.
      *
-     * @param first the one that is there; it stays open
-     * @param count of all, 1 or more
-     * @param opening makes another one
+     * @param first the existing client, which {@link #close} leaves open
+     * @param count total number of clients, at least 1
+     * @param opening creates another client
      */
     static Connections open(RingKvClient first, int count, Function<EventLoops, RingKvClient> opening) {
         Connections all = new Connections(first, EventLoops.start(1, "bench-loop"));

@@ -8,11 +8,11 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** Puts all keys of a bench once, many at a time, before anything is measured. */
+/** Writes every benchmark key once, with many puts in flight, before the measurements begin. */
 final class DataLoad {
     private static final int MOST_IN_FLIGHT = 512;
 
-    /** Far below what a client takes. */
+    /** Well below the client's queue limit. */
     private static final int MOST_BYTES_IN_FLIGHT = 16 << 20;
 
     private DataLoad() {}
@@ -23,7 +23,7 @@ final class DataLoad {
         return Math.max(1, Math.min(MOST_IN_FLIGHT, MOST_BYTES_IN_FLIGHT / bytes));
     }
 
-    /** Returns when all keys are acknowledged; throws what the first failure was. */
+    /** Returns when all keys are acknowledged; throws the first failure. */
     static void run(RingKvClient client, BenchData data) throws InterruptedException {
         int inFlight = inFlight(data);
         Semaphore permits = new Semaphore(inFlight);

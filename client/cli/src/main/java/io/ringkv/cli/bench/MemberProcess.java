@@ -7,15 +7,16 @@ import java.util.OptionalLong;
 
 /** Finds processes that {@code scripts/cluster} has started. Threading: stateless. */
 public final class MemberProcess {
-    /** Of the fields of {@code /proc/PID/stat} behind the command. */
+    /** Index among the fields of {@code /proc/PID/stat} that follow the command name. */
     private static final int START_TIME_FIELD = 19;
 
     private MemberProcess() {}
 
     /**
-     * The process of a member, as the script tells it from a later one with the same number; empty if it does not run.
+     * Returns the pid of a cluster member, or empty if it is not running. Like the script, compares the start time to
+     * detect a reused pid.
      *
-     * @param directory of the member
+     * @param directory the member's directory
      */
     public static OptionalLong running(Path directory) {
         try {
@@ -36,7 +37,7 @@ public final class MemberProcess {
     }
 
     /**
-     * What Linux says of a process, without its number and command.
+     * Returns the fields of {@code /proc/PID/stat} that follow the pid and the command name.
      *
      * @throws IOException if it is gone
      */

@@ -6,26 +6,22 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What became of servers that were asked for far more than they can do.
+ * The result of an overload test.
  *
- * @param peak the best measurement before
- * @param during with many times its callers
- * @param after with as many callers as at the peak again
- * @param serversEnded processes of servers that ended meanwhile
+ * @param peak the best measurement before the overload
+ * @param during the measurement with a multiple of the peak's callers
+ * @param after the measurement afterwards, with the peak's callers again
+ * @param serversEnded number of server processes that exited during the test
  */
-record Overload(
-        AsyncCallers.Experience peak,
-        AsyncCallers.Experience during,
-        AsyncCallers.Experience after,
-        long serversEnded) {
-    /** Less than this share of the peak means that servers are busy with something else than answers. */
+record Overload(AsyncCallers.Result peak, AsyncCallers.Result during, AsyncCallers.Result after, long serversEnded) {
+    /** Below this share of the peak, the servers spend too much time on work other than serving requests. */
     private static final int LEAST_PERCENT = 80;
 
-    /** What is wrong, a sentence each; empty when overload does no harm. */
+    /** Describes each problem in one sentence; empty if the cluster coped with the overload. */
     List<String> problems() {
         List<String> problems = new ArrayList<>();
         if (serversEnded > 0) {
-            problems.add(serversEnded + " server processes ended");
+            problems.add(serversEnded + " server processes exited");
         }
         checkRate("under overload", during, problems);
         checkRate("after the overload", after, problems);
@@ -40,7 +36,7 @@ record Overload(
         return problems;
     }
 
-    private void checkRate(String when, AsyncCallers.Experience result, List<String> problems) {
+    private void checkRate(String when, AsyncCallers.Result result, List<String> problems) {
         long percent = Math.round(result.operationsPerSecond() * 100 / peak.operationsPerSecond());
         if (percent < LEAST_PERCENT) {
             problems.add("throughput " + when + " is " + percent + " % of the peak (expected: " + LEAST_PERCENT
@@ -48,7 +44,7 @@ record Overload(
         }
     }
 
-    /** Whether the caller was told to come back later, and that nothing was done. */
+    /** Whether the error means that the operation was not applied and may be retried later. */
     private static boolean isRefusal(ErrorCode code) {
         return code.family() == ErrorFamily.OVERLOADED || code == ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED;
     }

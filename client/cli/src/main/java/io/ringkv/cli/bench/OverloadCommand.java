@@ -23,14 +23,15 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code overload}. */
+/** Implements {@code ringkv overload}. */
 @Command(
         name = "overload",
         description = {
-            "Ask a running cluster for far more than it can do, and see what becomes of it.",
-            "Finds the number of callers that saturates it, lets many times as many work, then that number again. Ends with exit"
-                    + " code 8 if servers end, if throughput falls below 80 %% of the best, or if callers hear anything but"
-                    + " \"come back later\". Writes keys that begin with bench/."
+            "Overload a running cluster and check how it copes.",
+            "Finds the number of callers that saturates the cluster, runs a multiple of that "
+                    + "number, then the original number again. Exit code 8 if a server exits, if throughput "
+                    + "falls below 80 %% of the peak, or if callers get any error other than a retryable "
+                    + "rejection during the overload. Writes keys that start with bench/."
         },
         footer = {
             "",
@@ -54,7 +55,7 @@ public final class OverloadCommand extends ClientCommand {
     @Option(
             names = "--workload",
             paramLabel = "W",
-            description = "What callers do: ${COMPLETION-CANDIDATES}. Default: put.")
+            description = "The workload: ${COMPLETION-CANDIDATES}. Default: put.")
     private Workload workload = Workload.PUT;
 
     @Option(
@@ -62,40 +63,50 @@ public final class OverloadCommand extends ClientCommand {
             split = ",",
             preprocessor = LastList.class,
             paramLabel = "N",
-            description =
-                    "Numbers among which the best is looked for. Default: 64, and four times as many each time, until"
-                            + " that gains less than a tenth; 4096 at most.")
+            description = "Numbers of callers to try when searching for peak throughput. Default: start at 64 and"
+                    + " multiply by 4 until throughput gains less than 10 %%, up to 4096.")
     private List<Integer> callers = List.of();
 
-    @Option(names = "--factor", paramLabel = "N", description = "How many times the best number. Default: 64.")
+    @Option(
+            names = "--factor",
+            paramLabel = "N",
+            description = "Overload with this multiple of the callers at peak throughput. Default: 64.")
     private int factor = 64;
 
     @Option(
             names = "--clients",
             paramLabel = "N",
-            description =
-                    "Client instances the callers share, each with connections and sessions of its own. Default: 16.")
+            description = "Number of clients that the callers share, each with its own connections and sessions. "
+                    + "Default: 16.")
     private int clients = 16;
 
-    @Option(names = "--keys", paramLabel = "N", description = "Different keys. Default: 100000.")
+    @Option(names = "--keys", paramLabel = "N", description = "Number of distinct keys. Default: 100000.")
     private int keys = 100_000;
 
     @Option(
             names = "--time",
             paramLabel = "TIME",
-            description = "Length of the overload; all else is measured for 20s at most. Default: 60s.")
+            description = "Duration of the overload phase; the other phases last at most 20s each. Default: 60s.")
     private Duration time = Duration.ofSeconds(60);
 
-    @Option(names = "--warm-up", paramLabel = "TIME", description = "Load before each measurement. Default: 10s.")
+    @Option(
+            names = "--warm-up",
+            paramLabel = "TIME",
+            description = "Warm-up time before each measurement. Default: 10s.")
     private Duration warmUp = Duration.ofSeconds(10);
 
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Directory of the cluster (scripts/cluster), to watch memory and life of its servers.")
+            description = "Directory of the cluster (scripts/cluster), to monitor the memory use of its servers "
+                    + "and detect exits.")
     private @Nullable Path directory;
 
-    @Option(names = "--seed", paramLabel = "N", defaultValue = "1", description = "Of the random keys. Default: 1.")
+    @Option(
+            names = "--seed",
+            paramLabel = "N",
+            defaultValue = "1",
+            description = "Seed for the random choice of keys. Default: 1.")
     private long seed = 1;
 
     @Override
@@ -113,7 +124,7 @@ public final class OverloadCommand extends ClientCommand {
         BenchData data = new BenchData(keys, KEY_BYTES, VALUE_BYTES);
         console.say("loading " + keys + " keys");
         DataLoad.run(client, data);
-        List<AsyncCallers.Experience> usual = new ArrayList<>();
+        List<AsyncCallers.Result> usual = new ArrayList<>();
         Overload overload;
         try (Connections all = Connections.open(client, clients, this::anotherClient)) {
             Duration shorter = time.compareTo(LONGEST_USUAL) < 0 ? time : LONGEST_USUAL;
@@ -123,10 +134,10 @@ public final class OverloadCommand extends ClientCommand {
             if (callers.isEmpty()) {
                 saturate(number -> measure(all, data, number, shorter, console), usual);
             }
-            AsyncCallers.Experience peak =
-                    Collections.max(usual, Comparator.comparingDouble(AsyncCallers.Experience::operationsPerSecond));
-            AsyncCallers.Experience during = measure(all, data, peak.callers() * factor, time, console);
-            AsyncCallers.Experience after = measure(all, data, peak.callers(), shorter, console);
+            AsyncCallers.Result peak =
+                    Collections.max(usual, Comparator.comparingDouble(AsyncCallers.Result::operationsPerSecond));
+            AsyncCallers.Result during = measure(all, data, peak.callers() * factor, time, console);
+            AsyncCallers.Result after = measure(all, data, peak.callers(), shorter, console);
             overload = new Overload(peak, during, after, servers.ended());
         }
         print(usual, overload, servers.residentBytesMax(), console);
@@ -134,23 +145,23 @@ public final class OverloadCommand extends ClientCommand {
     }
 
     private interface Measurement {
-        AsyncCallers.Experience with(int callers) throws InterruptedException;
+        AsyncCallers.Result with(int callers) throws InterruptedException;
     }
 
-    /** More callers each time, until they gain nothing. */
-    private void saturate(Measurement measurement, List<AsyncCallers.Experience> usual) throws InterruptedException {
+    /** Increases the number of callers until throughput stops improving. */
+    private void saturate(Measurement measurement, List<AsyncCallers.Result> usual) throws InterruptedException {
         double best = 0;
         for (int number = FEWEST_SATURATING; number <= MOST_SATURATING; number *= STEP) {
-            AsyncCallers.Experience experience = measurement.with(number);
-            usual.add(experience);
-            if (experience.operationsPerSecond() < best * LEAST_GAIN) {
+            AsyncCallers.Result result = measurement.with(number);
+            usual.add(result);
+            if (result.operationsPerSecond() < best * LEAST_GAIN) {
                 return;
             }
-            best = experience.operationsPerSecond();
+            best = result.operationsPerSecond();
         }
     }
 
-    private AsyncCallers.Experience measure(
+    private AsyncCallers.Result measure(
             Connections connected, BenchData data, int number, Duration length, Console console)
             throws InterruptedException {
         console.say("measuring " + workload + " with " + number + " callers");
@@ -175,7 +186,7 @@ public final class OverloadCommand extends ClientCommand {
         for (Duration duration : List.of(time, warmUp)) {
             if (duration.isNegative() || duration.compareTo(LONGEST) > 0) {
                 throw new RingKvException(
-                        ErrorCode.INVALID_ARGUMENT, "A measurement lasts at most 1h, not " + duration);
+                        ErrorCode.INVALID_ARGUMENT, "A measurement may last at most 1h, not " + duration);
             }
         }
     }
@@ -183,12 +194,12 @@ public final class OverloadCommand extends ClientCommand {
     private static void checkNumber(String option, int value, int most) {
         if (value < 1 || value > most) {
             throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, option + " " + value + " is out of bounds: 1 to " + most + " here");
+                    ErrorCode.INVALID_ARGUMENT, option + " " + value + " is out of range: 1 to " + most + " here");
         }
     }
 
-    private void print(List<AsyncCallers.Experience> usual, Overload overload, long serverBytes, Console console) {
-        Map<String, AsyncCallers.Experience> rows = new LinkedHashMap<>();
+    private void print(List<AsyncCallers.Result> usual, Overload overload, long serverBytes, Console console) {
+        Map<String, AsyncCallers.Result> rows = new LinkedHashMap<>();
         usual.forEach(each -> rows.put("before, " + each.callers(), each));
         rows.put("overload", overload.during());
         rows.put("after", overload.after());
@@ -213,19 +224,19 @@ public final class OverloadCommand extends ClientCommand {
                 each.failures().isEmpty() ? "0" : each.failures().toString()));
         console.table(table);
         if (serverBytes > 0) {
-            console.say("largest server: " + (serverBytes >> 20) + " MiB resident at most");
+            console.say("largest server: " + (serverBytes >> 20) + " MiB peak resident memory");
         }
         overload.problems().forEach(problem -> console.say("problem: " + problem));
     }
 
-    private static Map<String, @Nullable Object> describe(AsyncCallers.Experience experience) {
+    private static Map<String, @Nullable Object> describe(AsyncCallers.Result result) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
-        object.put("callers", experience.callers());
-        object.put("operationsPerSecond", experience.operationsPerSecond());
-        object.put("p50Millis", experience.percentileMillis(50));
-        object.put("p99Millis", experience.percentileMillis(99));
+        object.put("callers", result.callers());
+        object.put("operationsPerSecond", result.operationsPerSecond());
+        object.put("p50Millis", result.percentileMillis(50));
+        object.put("p99Millis", result.percentileMillis(99));
         Map<String, @Nullable Object> failures = new LinkedHashMap<>();
-        experience.failures().forEach((code, count) -> failures.put(code.name(), count));
+        result.failures().forEach((code, count) -> failures.put(code.name(), count));
         object.put("failures", failures);
         return object;
     }

@@ -9,8 +9,8 @@ import java.util.OptionalDouble;
 import java.util.stream.Stream;
 
 /**
- * CPU time of the server processes of a cluster directory (see {@code scripts/cluster}), from the process files of Linux.
- * Empty, and so without figures, elsewhere.
+ * Reads the CPU time of the server processes of a {@code scripts/cluster} directory from {@code /proc}. Reports nothing
+ * on systems other than Linux.
  *
  * @param pids process ids of the servers
  */

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Memory and life of server processes, from the process files of Linux.
+ * Reads the peak memory use and liveness of server processes from {@code /proc}.
  *
  * @param pids their process ids; none elsewhere, or when they are not known
  */

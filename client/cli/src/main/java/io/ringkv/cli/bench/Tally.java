@@ -12,8 +12,8 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Counts the answers that callers get, for one window of time after the other: an answer belongs to the window in which it
- * arrives, so none is lost between two and a stall shows in the window in which it ends.
+ * Counts replies in consecutive time windows. A reply belongs to the window in which it arrives, so none is lost
+ * between windows, and a stall shows in the window in which it ends.
  *
  * <p>Threading: {@link #succeeded} and {@link #failed} from any thread; {@link #next} from one.
  */

@@ -5,7 +5,7 @@ import io.ringkv.client.RingKvClient;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
-/** What one caller does again and again. */
+/** The operation that each benchmark caller repeats. */
 public enum Workload {
     /** Overwrites random keys. */
     PUT {

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code cluster bootstrap}: creates a cluster, once; done again it changes nothing. */
+/** Implements {@code ringkv cluster bootstrap}, which creates a cluster. Repeating it changes nothing. */
 @Command(
         name = "bootstrap",
-        description = "Create a cluster out of managers that run and belong to none yet. Harmless when repeated.",
+        description = "Create a cluster from running managers that do not belong to one yet. Safe to repeat.",
         footer = {
             "",
-            "Few shards are faster on few cores. Their number cannot be changed later yet.",
+            "On machines with few cores, fewer shards are faster. The number of shards cannot be " + "changed later.",
             "",
             "Example:",
             "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400 --servers 3"
@@ -55,7 +55,7 @@ public final class BootstrapCommand extends RingKvTask {
     @Option(
             names = {"--servers", "--bootstrap-servers"},
             paramLabel = "N",
-            description = "Place shards once so many servers have joined. Default: ${DEFAULT-VALUE}.")
+            description = "Place the shards once this many servers have joined. Default: ${DEFAULT-VALUE}.")
     private int servers = 3;
 
     @Option(names = "--shards", paramLabel = "N", description = "Number of shards. Default: 2 x servers.")
@@ -88,12 +88,13 @@ public final class BootstrapCommand extends RingKvTask {
 
     private static int atLeast(String option, int value, int least) {
         if (value < least) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, option + " is " + value + "; the least is " + least);
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, option + " is " + value + "; the minimum is " + least);
         }
         return value;
     }
 
-    /** Asks one manager after the other, until one answers for good. They may still be starting. */
+    /** Tries the managers in turn until one gives a definitive answer. They may still be starting. */
     private BootstrapReply ask(
             ChannelCache channels, List<HostPort> addresses, BootstrapRequest request, Console console)
             throws InterruptedException {
@@ -107,7 +108,7 @@ public final class BootstrapCommand extends RingKvTask {
                 return Unary.call(stub::bootstrap, request).get();
             } catch (ExecutionException e) {
                 RingKvException failure = FailureStatus.toException(e);
-                if (!mayPass(failure.family()) || deadline.remainingMillis(clock) <= RETRY_MILLIS) {
+                if (!isTransient(failure.family()) || deadline.remainingMillis(clock) <= RETRY_MILLIS) {
                     throw failure;
                 }
                 if (console.verbose()) {
@@ -118,7 +119,7 @@ public final class BootstrapCommand extends RingKvTask {
         }
     }
 
-    private static boolean mayPass(ErrorFamily family) {
+    private static boolean isTransient(ErrorFamily family) {
         return switch (family) {
             case UNAVAILABLE, NOT_LEADER, OVERLOADED, OUTCOME_UNKNOWN -> true;
             case OK, INVALID_ARGUMENT, NOT_FOUND, CONDITION_FAILED, STALE, READ_ONLY, FORBIDDEN, INTERNAL -> false;
@@ -141,7 +142,7 @@ public final class BootstrapCommand extends RingKvTask {
             }
             case RAW, TABLE, SVG -> {
                 console.line(cluster);
-                console.say((reply.getCreated() ? "Created" : "It exists already") + ": "
+                console.say((reply.getCreated() ? "Created" : "The cluster already exists") + ": "
                         + reply.getManagersCount() + " managers, " + settings.getShards() + " shards with "
                         + settings.getReplicationFactor() + " replicas, placed once "
                         + settings.getExpectedServers() + " servers have joined.");

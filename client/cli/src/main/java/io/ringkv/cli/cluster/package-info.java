@@ -1,4 +1,4 @@
-/** Commands that make or change a cluster. */
+/** The command that creates a cluster. */
 @NullMarked
 package io.ringkv.cli.cluster;
 

@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code batch OPERATION...}. */
+/** Implements {@code ringkv batch OPERATION...}. */
 @Command(
         name = "batch",
         description = {
-            "Apply several operations to one shard: all or none. Exit code 4 when one refuses.",
-            "An operation is one argument, or one line of standard input when there are no arguments:",
+            "Apply several operations to one shard atomically. Exit code 4 if one of them is refused.",
+            "Each argument is one operation. Without arguments, each line of standard input is one:",
             "  put KEY VALUE",
             "  del KEY",
             "  incr KEY [DELTA]",
             "  cas KEY NEW --expect OLD | --expect-revision N | --if-absent",
             "  cad KEY --expect OLD | --expect-revision N      (compare and delete)",
-            "Keys of one batch lie on one shard: give them a common {tag}. Quote each operation for the shell."
+            "All keys must be on the same shard: give them a common {tag}. Quote each operation for" + " the shell."
         },
         footer = {"", "Example:", "  ringkv batch 'incr {acc}ann -10' 'incr {acc}bob 10' 'put {acc}last \"to bob\"'"})
 public final class BatchCommand extends WriteCommand {
-    @Parameters(arity = "0..*", paramLabel = "OPERATION", description = "Operations, in their order.")
+    @Parameters(arity = "0..*", paramLabel = "OPERATION", description = "The operations, in order.")
     private List<String> operations = List.of();
 
     @Override
@@ -55,7 +55,7 @@ public final class BatchCommand extends WriteCommand {
         } else {
             ErrorCode code = result.refusal().orElse(ErrorCode.CONDITION_FAILED);
             console.warn(code.name() + ": Operation " + (result.failedIndex().orElse(0) + 1) + " of " + size
-                    + " refused, so nothing was changed. " + code.meaning() + " " + code.advice());
+                    + " was refused, so nothing was changed. " + code.meaning() + " " + code.advice());
         }
         return result.applied() ? 0 : ExitCode.CONDITION_FAILED.value();
     }

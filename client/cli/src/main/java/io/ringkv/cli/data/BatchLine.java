@@ -9,7 +9,7 @@ import io.ringkv.common.error.RingKvException;
 import java.util.List;
 
 /**
- * One operation of a batch as people write it.
+ * Parses one operation of the {@code batch} command.
  *
  * <pre>
  *   put KEY VALUE
@@ -60,7 +60,7 @@ final class BatchLine {
                 expectWords(3, 4);
                 batch.compareAndDelete(key(), expectation(2));
             }
-            default -> throw malformed("begins with none of put, del, incr, cas, cad");
+            default -> throw malformed("does not start with put, del, incr, cas or cad");
         }
     }
 
@@ -91,13 +91,13 @@ final class BatchLine {
         try {
             return Long.parseLong(word);
         } catch (NumberFormatException e) {
-            throw malformed("has \"" + word + "\" where a whole number belongs");
+            throw malformed("has \"" + word + "\" where an integer is expected");
         }
     }
 
     private void expectWords(int fewest, int most) {
         if (words.size() < fewest || words.size() > most) {
-            throw malformed("has " + words.size() + " words");
+            throw malformed("has the wrong number of words (" + words.size() + ")");
         }
     }
 

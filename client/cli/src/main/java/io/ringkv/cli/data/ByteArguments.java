@@ -13,12 +13,15 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Keys and values from the command line: text, or base64 where bytes are no text. */
+/** Decodes keys and values from the command line, as text or, with {@code --base64}, as base64. */
 public final class ByteArguments {
     /** After the options of the command itself, before those of all commands. */
     static final int OPTION_ORDER = 60;
 
-    @Option(names = "--base64", order = OPTION_ORDER, description = "Keys and values on the command line are base64.")
+    @Option(
+            names = "--base64",
+            order = OPTION_ORDER,
+            description = "Keys and values on the command line are base64-encoded.")
     private boolean base64;
 
     Bytes bytes(String argument) {
@@ -29,7 +32,7 @@ public final class ByteArguments {
             return Bytes.wrap(Base64.getDecoder().decode(argument));
         } catch (IllegalArgumentException e) {
             throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "\"" + argument + "\" is not base64, which --base64 asks for", e);
+                    ErrorCode.INVALID_ARGUMENT, "\"" + argument + "\" is not valid base64, which --base64 requires", e);
         }
     }
 
@@ -59,9 +62,9 @@ public final class ByteArguments {
     }
 
     /**
-     * One byte above the limit is enough to know that it is passed, whatever the size of the input.
+     * Reads at most one byte more than the limit, which is enough to detect an oversized value.
      *
-     * @param knownSize what the input holds, as far as is known
+     * @param knownSize the size of the input, or 0 if it is unknown
      */
     private static Bytes read(InputStream in, long knownSize) throws IOException {
         byte[] content = in.readNBytes(Limits.MAX_VALUE_BYTES + 1);

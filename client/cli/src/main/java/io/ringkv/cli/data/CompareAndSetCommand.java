@@ -18,10 +18,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code cas KEY NEW --expect OLD}. */
+/** Implements {@code ringkv cas KEY NEW --expect OLD}. */
 @Command(
         name = "cas",
-        description = "Set or delete a key only if it is as expected at that moment. Exit code 4 when it is not.",
+        description = "Set or delete a key atomically if a condition holds. Exit code 4 if it does not.",
         footer = {
             "",
             "Examples:",
@@ -39,7 +39,7 @@ public final class CompareAndSetCommand extends WriteCommand {
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "Take the new value from this file.")
+            description = "Read the new value from this file.")
     private @Nullable Path file;
 
     @Option(names = "--delete", description = "Delete the key instead of setting it.")
@@ -50,13 +50,16 @@ public final class CompareAndSetCommand extends WriteCommand {
 
     /** Exactly one of three. */
     private static final class Condition {
-        @Option(names = "--expect", paramLabel = "OLD", description = "The key has this value.")
+        @Option(names = "--expect", paramLabel = "OLD", description = "Require that the key has this value.")
         private @Nullable String expected;
 
-        @Option(names = "--expect-revision", paramLabel = "N", description = "The key was last changed at revision N.")
+        @Option(
+                names = "--expect-revision",
+                paramLabel = "N",
+                description = "Require that the key was last modified at revision N.")
         private @Nullable Long revision;
 
-        @Option(names = "--if-absent", description = "The key does not exist.")
+        @Option(names = "--if-absent", description = "Require that the key does not exist.")
         @SuppressWarnings("unused") // it is the condition when neither of the others is given
         private boolean absent;
 
@@ -69,7 +72,8 @@ public final class CompareAndSetCommand extends WriteCommand {
             }
             if (revision < 1) {
                 throw new RingKvException(
-                        ErrorCode.INVALID_ARGUMENT, "--expect-revision " + revision + " is below 1, which no key has");
+                        ErrorCode.INVALID_ARGUMENT,
+                        "--expect-revision " + revision + " is invalid: revisions start at 1");
             }
             return Expectation.revision(revision);
         }

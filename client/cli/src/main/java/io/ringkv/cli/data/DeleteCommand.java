@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code del KEY...}. */
+/** Implements {@code ringkv del KEY...}. */
 @Command(
         name = "del",
         aliases = {"delete", "rm"},
-        description = "Delete keys. Prints how many existed; exit code 3 when none did.",
+        description = "Delete keys and print how many existed. Exit code 3 if none did.",
         footer = {"", "Example:", "  ringkv del greeting"})
 public final class DeleteCommand extends WriteCommand {
-    @Parameters(arity = "1..*", paramLabel = "KEY", description = "Keys to delete, each on its own.")
+    @Parameters(arity = "1..*", paramLabel = "KEY", description = "The keys to delete, one at a time (not atomically).")
     private List<String> keys = List.of();
 
     @Override
     int write(RingKvClient client, Console console) {
         int existed = 0;
         List<Map<String, @Nullable Object>> results = new ArrayList<>();
-        // One that cannot be read must be found out before anything is deleted.
+        // Decode all keys first, so that an invalid one is detected before anything is deleted.
         List<Bytes> parsed = keys.stream().map(arguments()::bytes).toList();
         for (Bytes key : parsed) {
             DeleteResult result;

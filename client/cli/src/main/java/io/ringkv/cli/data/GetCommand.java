@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code get KEY}. */
+/** Implements {@code ringkv get KEY}. */
 @Command(
         name = "get",
-        description = "Print the value of a key. Exit code 3 when it does not exist.",
+        description = "Print the value of a key. Exit code 3 if it does not exist.",
         footer = {
             "",
             "Examples:",

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code incr KEY [DELTA]}. */
+/** Implements {@code ringkv incr KEY [DELTA]}. */
 @Command(
         name = "incr",
         aliases = "increment",
@@ -26,7 +26,7 @@ public final class IncrementCommand extends WriteCommand {
             arity = "0..1",
             paramLabel = "DELTA",
             defaultValue = "1",
-            description = "What to add, may be negative (after --). Default: ${DEFAULT-VALUE}.")
+            description = "The amount to add; put -- before a negative number. Default: ${DEFAULT-VALUE}.")
     private long delta = 1;
 
     @Override

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code mget KEY...}. */
+/** Implements {@code ringkv mget KEY...}. */
 @Command(
         name = "mget",
-        description = "Print several keys, which may lie on any shards. Exit code 3 when none exists.",
+        description = "Print several keys, which may be on different shards. Exit code 3 if none exists.",
         footer = {"", "Example:", "  ringkv mget a b c -o jsonl"})
 public final class MultiGetCommand extends ReadCommand {
     @Parameters(arity = "1..*", paramLabel = "KEY", description = "The keys.")

@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code put KEY VALUE}. */
+/** Implements {@code ringkv put KEY VALUE}. */
 @Command(
         name = "put",
         aliases = "set",
@@ -34,7 +34,7 @@ public final class PutCommand extends WriteCommand {
     @Option(
             names = {"-f", "--file"},
             paramLabel = "FILE",
-            description = "Take the value from this file, byte for byte.")
+            description = "Read the value from this file, byte for byte.")
     private @Nullable Path file;
 
     @Override

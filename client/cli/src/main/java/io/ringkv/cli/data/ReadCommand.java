@@ -14,7 +14,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 
-/** Base of commands that read: consistency, session file and time limit. */
+/** Base class of commands that read keys. Handles the consistency level, the session file and the timeout. */
 abstract class ReadCommand extends ClientCommand {
     @Mixin
     private final SessionFile session = new SessionFile();
@@ -35,7 +35,7 @@ abstract class ReadCommand extends ClientCommand {
             return exitCode;
         } catch (RingKvException e) {
             if (e.family() == ErrorFamily.NOT_FOUND) {
-                session.save(client); // that a key is not there was seen as well
+                session.save(client); // observing that a key is absent also advances the session
             }
             throw e;
         }

@@ -8,16 +8,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Options of reads: how fresh the answer must be. */
+/** The {@code --consistency} option of read commands, and the reporting of staleness. */
 public final class ReadFlags {
     @Option(
             names = "--consistency",
             paramLabel = "LEVEL",
             defaultValue = "linearizable",
-            description =
-                    "${COMPLETION-CANDIDATES}. linearizable: the present state, from the leader. session: at least"
-                            + " as new as --session FILE knows, from any replica. stale: whatever a replica has, and the answer"
-                            + " says how old. Default: ${DEFAULT-VALUE}.")
+            description = "One of ${COMPLETION-CANDIDATES}. linearizable reads the current state from the leader."
+                    + " session reads from any replica, and is at least as recent as the token in --session "
+                    + "FILE. stale reads whatever a replica has, and reports its maximum age. Default: "
+                    + "${DEFAULT-VALUE}.")
     private Consistency consistency = Consistency.LINEARIZABLE;
 
     /** The level, checked against the session option. */
@@ -40,7 +40,7 @@ public final class ReadFlags {
         }
     }
 
-    /** For people: how old an answer may be, or null for answers that are as new as was asked. */
+    /** Describes the maximum age of a stale read; null for other consistency levels. */
     static @Nullable String remark(ReadFreshness freshness) {
         if (freshness.consistency() != Consistency.STALE) {
             return null;

@@ -20,12 +20,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code scan [PREFIX]}. */
+/** Implements {@code ringkv scan [PREFIX]}. */
 @Command(
         name = "scan",
-        description =
-                "Print keys in order, over all shards. Not one snapshot: keys that change meanwhile may or may not"
-                        + " show the change.",
+        description = "Print keys in order, across all shards. The result is not a snapshot: concurrent "
+                + "changes may or may not appear.",
         footer = {
             "",
             "Examples:",
@@ -36,19 +35,20 @@ import picocli.CommandLine.Parameters;
 public final class ScanCommand extends ReadCommand {
     private static final int DEFAULT_LIMIT = 100;
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "PREFIX", description = "Only keys that begin with this.")
+    @Parameters(index = "0", arity = "0..1", paramLabel = "PREFIX", description = "Print only keys with this prefix.")
     private @Nullable String prefix;
 
     @Option(names = "--start", paramLabel = "KEY", description = "First key, inclusive.")
     private @Nullable String start;
 
-    @Option(names = "--end", paramLabel = "KEY", description = "Where to stop, exclusive.")
+    @Option(names = "--end", paramLabel = "KEY", description = "End key, exclusive.")
     private @Nullable String end;
 
     @Option(
             names = "--limit",
             paramLabel = "N",
-            description = "Most keys to print, 0 = all. Default: " + DEFAULT_LIMIT + " as a table, else all.")
+            description = "Maximum number of keys; 0 for all. Default: " + DEFAULT_LIMIT
+                    + " for table output, otherwise all.")
     private @Nullable Long limit;
 
     @Option(names = "--keys-only", description = "Do not print values.")
@@ -58,7 +58,7 @@ public final class ScanCommand extends ReadCommand {
     int read(RingKvClient client, Consistency consistency, Console console) {
         if (limit != null && limit < 0) {
             throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "--limit " + limit + " is below 0, which means all keys");
+                    ErrorCode.INVALID_ARGUMENT, "--limit " + limit + " is negative; use 0 for all keys");
         }
         boolean table = console.format() == OutputFormat.TABLE;
         long most = limit != null ? limit : table ? DEFAULT_LIMIT : 0;
@@ -80,7 +80,7 @@ public final class ScanCommand extends ReadCommand {
             while (scan.hasNext()) {
                 KeyValue entry = scan.next();
                 if (table && limit == null && printed == most) {
-                    console.say("... there is more (--limit N, or --limit 0 for all)");
+                    console.say("... more keys follow (use --limit N, or --limit 0 for all)");
                     break;
                 }
                 printed++;

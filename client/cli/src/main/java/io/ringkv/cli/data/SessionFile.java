@@ -18,14 +18,14 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Option {@code --session FILE}: what this person has written and seen, kept from command to command. */
+/** The {@code --session FILE} option, which carries a session token from one command to the next. */
 public final class SessionFile {
     @Option(
             names = "--session",
             order = ByteArguments.OPTION_ORDER,
             paramLabel = "FILE",
-            description = "Keep a session token in this file: reads with --consistency session are at least as new as"
-                    + " everything read or written with the same file before.")
+            description = "Keep a session token in this file. Reads with --consistency session then see "
+                    + "everything that was read or written earlier with the same file.")
     private @Nullable Path file;
 
     boolean given() {
@@ -33,9 +33,9 @@ public final class SessionFile {
     }
 
     /**
-     * Tells the client what the file knows; a file that does not exist knows nothing.
+     * Passes the token in the file to the client. A missing file is treated as empty.
      *
-     * @throws RingKvException also if the file could not be written later: before a write, not after it
+     * @throws RingKvException also if the file is not writable, so that the command fails before a write, not after it
      */
     void load(RingKvClient client) {
         if (file == null) {
@@ -47,7 +47,7 @@ public final class SessionFile {
                 || (isThere ? !Files.isWritable(file) || Files.isDirectory(file) : !Files.isWritable(directory))) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                     .sentence("The session file " + file + " cannot be written, so nothing was done")
-                    .advice("Name a file in a directory that exists and takes files")
+                    .advice("Choose a writable file in an existing, writable directory")
                     .build();
         }
         SessionToken known;
@@ -71,7 +71,7 @@ public final class SessionFile {
         return text.isEmpty() ? null : SessionToken.parse(text);
     }
 
-    /** Keeps what the client knows after a write. That it fails is only said: the write is done, and must not look undone. */
+    /** Saves the token after a write. A failure is only a warning, because the write must not appear to have failed. */
     void saveAfterWrite(RingKvClient client, Console console) {
         try {
             save(client);
@@ -81,8 +81,9 @@ public final class SessionFile {
     }
 
     /**
-     * Adds what the client knows now. Written in place, under a lock: another command may have used the file meanwhile, and what it has
-     * seen must stay. One that is killed in between leaves the old token with the new one over it, which is refused as damaged.
+     * Merges the client's token into the file. The file is rewritten in place under a lock, because another command may
+     * have updated it meanwhile and its progress must be kept. If the process is killed before the truncation, the new
+     * token is followed by the rest of the old one, and the file is later rejected as damaged.
      */
     void save(RingKvClient client) {
         if (file == null) {
@@ -103,7 +104,7 @@ public final class SessionFile {
         } catch (IOException | RingKvException e) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The session file " + file + " cannot be written; the operation itself was done",
+                    "The session file " + file + " cannot be written; the operation itself was executed",
                     e);
         }
     }

@@ -7,7 +7,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
 import picocli.CommandLine.Mixin;
 
-/** Base of commands that write: session file and time limit. */
+/** Base class of commands that write keys. Handles the session file and the timeout. */
 abstract class WriteCommand extends ClientCommand {
     @Mixin
     private final SessionFile session = new SessionFile();

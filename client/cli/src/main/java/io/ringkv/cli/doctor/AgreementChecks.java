@@ -7,7 +7,10 @@ import io.ringkv.rpc.ShardStatus;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Looks for shards whose replicas differ while no majority agrees, so that the manager leaves them as they are. Pure. */
+/**
+ * Checks for shards whose replicas have diverged without a majority that agrees. The manager cannot repair these
+ * automatically. Pure.
+ */
 final class AgreementChecks {
     private final ClusterView view;
 
@@ -18,15 +21,15 @@ final class AgreementChecks {
     static DoctorFinding of(ClusterView view) {
         List<Disagreement> disagreements = view.status().getDisagreementsList();
         if (disagreements.isEmpty()) {
-            return DoctorFinding.ok("agreement", "no shard is known to lack a majority of replicas that agree");
+            return DoctorFinding.ok("agreement", "no shard is known to have diverged without a majority that agrees");
         }
-        AgreementChecks examination = new AgreementChecks(view);
+        AgreementChecks checks = new AgreementChecks(view);
         return DoctorFinding.failure(
                 "agreement",
-                ClusterChecks.named(
-                        disagreements.stream().map(examination::evidence).toList()),
-                "Some of these replicas are wrong, and so is what is read there. Nothing is done without a majority.",
-                examination.help(disagreements.get(0)));
+                ClusterChecks.named(disagreements.stream().map(checks::evidence).toList()),
+                "Some of these replicas hold wrong data and may return it to readers. The manager "
+                        + "repairs nothing unless a majority agrees.",
+                checks.help(disagreements.get(0)));
     }
 
     private String evidence(Disagreement disagreement) {
@@ -38,7 +41,7 @@ final class AgreementChecks {
         return LabelRanges.of(party.getServersList().stream().map(view::label).toList());
     }
 
-    /** One more replica may make a majority. Without that, what the leader has should count, as clients have seen it. */
+    /** Another replica may complete a majority. Otherwise the leader's data should win, as clients have seen it. */
     private String help(Disagreement disagreement) {
         ShardStatus shard = view.shards().stream()
                 .filter(candidate -> candidate.getRecord().getShard() == disagreement.getShard())
@@ -47,15 +50,15 @@ final class AgreementChecks {
         List<String> away = view.away(shard);
         if (!away.isEmpty()) {
             return "Start " + String.join(", ", away)
-                    + " (ringkv server, or scripts/cluster start ID): its replica may make"
-                    + " a majority, which decides by itself.";
+                    + " (ringkv server, or scripts/cluster start ID). Its replica may complete a majority, "
+                    + "and the manager then repairs the shard automatically.";
         }
         String other = disagreement.getPartiesList().stream()
                 .filter(party -> !party.getServersList().contains(shard.getLeader()))
                 .map(party -> view.label(party.getServers(0)))
                 .findFirst()
                 .orElse("ID");
-        return "To go on with what the leader has: ringkv server drain " + other + " --wait. What " + other
-                + " has is deleted then.";
+        return "To keep the leader's data, run ringkv server drain " + other + " --wait. This deletes the data on "
+                + other + ".";
     }
 }

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
-/** Looks for what is wrong with a cluster, by what its manager says of it. Pure. */
+/** The {@code doctor} checks of a cluster, based on the status that the manager reports. Pure. */
 final class ClusterChecks {
     private static final int NAMED = 8;
     private static final int DISK_WARNING_PERCENT = 80;
@@ -43,25 +43,25 @@ final class ClusterChecks {
     /**
      * All checks, in the order of importance.
      *
-     * @param managers what those that answered say of themselves, by label
+     * @param managers the identities of the managers that answered, by label
      */
     static List<DoctorFinding> of(
             ClusterView view, List<ServerSuspicion> suspicions, Map<String, ProcessIdentity> managers) {
-        ClusterChecks examination = new ClusterChecks(view, suspicions, managers);
-        examination.managers();
-        examination.leaders();
-        examination.replicas();
-        examination.failedReplicas();
-        examination.servers();
-        examination.links();
-        examination.disks();
-        examination.managerDisks();
-        examination.found.addAll(VitalsChecks.of(view));
-        examination.versions();
-        examination.operations();
-        examination.factor();
-        examination.balance();
-        return examination.found;
+        ClusterChecks checks = new ClusterChecks(view, suspicions, managers);
+        checks.managers();
+        checks.leaders();
+        checks.replicas();
+        checks.failedReplicas();
+        checks.servers();
+        checks.links();
+        checks.disks();
+        checks.managerDisks();
+        checks.found.addAll(VitalsChecks.of(view));
+        checks.versions();
+        checks.operations();
+        checks.factor();
+        checks.balance();
+        return checks.found;
     }
 
     private void managers() {
@@ -75,16 +75,16 @@ final class ClusterChecks {
             found.add(DoctorFinding.failure(
                     "managers",
                     evidence,
-                    "Reads and writes go on, but nobody repairs, moves or takes in servers.",
-                    "Start managers until a majority runs: ringkv manager, or scripts/cluster start ID."));
+                    "Reads and writes continue, but replicas are not repaired or moved, and servers cannot join.",
+                    "Start managers until a majority is running, with ringkv manager or scripts/cluster start ID."));
         } else if (reachable < managers.size()) {
             int further = view.status().getManagerLossesSurvived();
             found.add(DoctorFinding.warning(
                     "managers",
                     evidence,
-                    "The manager survives " + further + " more " + (further == 1 ? "loss." : "losses."),
-                    "Start those that are missing: ringkv manager, or scripts/cluster start ID. To let another take the"
-                            + " place of one: ringkv manager add ID."));
+                    "The manager group can tolerate " + further + " more " + (further == 1 ? "failure." : "failures."),
+                    "Start the missing managers with ringkv manager or scripts/cluster start ID. To replace"
+                            + " one, run ringkv manager add ID."));
         } else {
             found.add(DoctorFinding.ok("managers", evidence));
         }
@@ -92,7 +92,7 @@ final class ClusterChecks {
 
     private void leaders() {
         if (!view.status().getComplete()) {
-            return; // without a manager nobody has fresh reports of all shards
+            return; // only the manager leader has current reports of all shards
         }
         List<String> leaderless = shards(shard -> !ClusterView.isLed(shard));
         if (!view.status().getPlaced()) {
@@ -101,7 +101,7 @@ final class ClusterChecks {
                     "the shards are not placed: " + view.servers().size() + " of "
                             + view.status().getExpectedServers() + " expected servers have joined",
                     "Nothing can be read or written.",
-                    "Start the others: ringkv server --join HOST:PORT, or scripts/cluster start ID."));
+                    "Start the remaining servers with ringkv server --join HOST:PORT or scripts/cluster start ID."));
         } else if (leaderless.isEmpty()) {
             found.add(DoctorFinding.ok("leaders", "each of " + view.shards().size() + " shards has a leader"));
         } else {
@@ -109,8 +109,8 @@ final class ClusterChecks {
                     "leaders",
                     "no leader: shard " + named(leaderless),
                     "Reads and writes of these shards fail.",
-                    "An election takes 2 s. If it lasts, a majority of the replicas is away: ringkv explain shard "
-                            + leaderless.get(0) + "."));
+                    "An election takes about 2 s. If this persists, a majority of the replicas is "
+                            + "unavailable. Run ringkv explain shard " + leaderless.get(0) + " to see which."));
         }
     }
 
@@ -126,21 +126,23 @@ final class ClusterChecks {
                     "replication",
                     "no majority of healthy replicas: shard " + named(critical),
                     "Writes of these shards cannot be acknowledged.",
-                    "Bring back the servers that hold them: ringkv explain shard " + critical.get(0) + "."));
+                    "Restart the servers that hold the missing replicas. Run ringkv explain shard " + critical.get(0)
+                            + " to see which."));
         } else if (!few.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "replication",
                     few.size() + " of " + view.shards().size() + " shards have fewer than " + factor
                             + " healthy replicas: " + named(few),
-                    "They survive fewer failures than they should.",
-                    "The manager repairs by itself; what it waits for: ringkv explain shard " + few.get(0) + "."));
+                    "These shards tolerate fewer failures than they should.",
+                    "The manager repairs them automatically. Run ringkv explain shard " + few.get(0)
+                            + " to see what the repair is waiting for."));
         } else {
             found.add(DoctorFinding.ok("replication", "each shard has " + factor + " healthy replicas"));
         }
         found.add(AgreementChecks.of(view));
     }
 
-    /** Of the voters there are: while the factor changes there are not as many as there are to be. */
+    /** Counts the current voters, whose number differs from the replication factor while that is being changed. */
     private static boolean lacksMajority(ShardStatus shard) {
         long voters = shard.getRecord().getReplicasList().stream()
                 .filter(replica -> replica.getRole() == ReplicaRole.REPLICA_ROLE_VOTER)
@@ -162,13 +164,14 @@ final class ClusterChecks {
         }
         found.add(
                 failed.isEmpty()
-                        ? DoctorFinding.ok("replica failures", "none is reported")
+                        ? DoctorFinding.ok("replica failures", "none reported")
                         : DoctorFinding.warning(
                                 "replica failures",
                                 named(failed),
-                                "These replicas do not serve; the others of their shards do.",
-                                "Closed ones are opened again, lost ones made anew by themselves. What it waits for:"
-                                        + " ringkv explain shard " + shards.get(0) + "."));
+                                "These replicas do not serve requests; the other replicas of their shards still do.",
+                                "Closed replicas are reopened and lost replicas are rebuilt automatically. Run ringkv "
+                                        + "explain shard " + shards.get(0)
+                                        + " to see what the repair is waiting for."));
     }
 
     private void servers() {
@@ -180,33 +183,36 @@ final class ClusterChecks {
         if (!away.isEmpty()) {
             found.add(DoctorFinding.failure(
                     "servers",
-                    "not heard: " + named(away),
-                    "Their replicas are replaced once they count as DOWN, if there are servers to take them.",
-                    "Start them, or give them up: ringkv server remove " + away.get(0) + " --plan."));
+                    "no heartbeats: " + named(away),
+                    "Once these servers are declared DOWN, their replicas are rebuilt on other servers, if "
+                            + "any can take them.",
+                    "Restart them, or remove them. Run ringkv server remove " + away.get(0)
+                            + " --plan to preview a removal."));
         } else if (!late.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "servers",
                     "heartbeats are late: " + named(late),
-                    "They may be taken for dead.",
-                    "Look at load, pauses and network of these machines: ringkv server suspicion."));
+                    "The manager may declare these servers DOWN.",
+                    "Check these machines for high load, pauses and network faults. Run ringkv server "
+                            + "suspicion for details."));
         } else {
-            found.add(DoctorFinding.ok("servers", view.servers().size() + " servers are heard"));
+            found.add(DoctorFinding.ok("servers", view.servers().size() + " servers send heartbeats"));
         }
     }
 
     private void links() {
-        List<String> accused = suspicions.stream()
+        List<String> unreachable = suspicions.stream()
                 .filter(server -> server.getAccusersCount() > 0)
                 .map(ServerSuspicion::getVerdict)
                 .toList();
         found.add(
-                accused.isEmpty()
-                        ? DoctorFinding.ok("links", "no server says of another that it is silent")
+                unreachable.isEmpty()
+                        ? DoctorFinding.ok("links", "no server reports another as unreachable")
                         : DoctorFinding.warning(
                                 "links",
-                                named(accused),
-                                "Faults that go one way make leaders step down and repairs stop.",
-                                "Look at the network between the servers that are named: ringkv server suspicion."));
+                                named(unreachable),
+                                "One-way network faults can make leaders step down and stall repairs.",
+                                "Check the network between these servers. Run ringkv server suspicion for details."));
     }
 
     private void disks() {
@@ -225,19 +231,19 @@ final class ClusterChecks {
             }
         }
         if (!full.isEmpty()) {
-            found.add(
-                    DoctorFinding.failure(
-                            "disks",
-                            "read only: " + named(full),
-                            "Shards that these servers lead refuse writes that need space.",
-                            "Make room on the disk, or add servers: ringkv server --join HOST:PORT. Writes go on by themselves."));
+            found.add(DoctorFinding.failure(
+                    "disks",
+                    "read only: " + named(full),
+                    "Shards that these servers lead refuse writes that need space.",
+                    "Free disk space, or add servers with ringkv server --join HOST:PORT. Writes then "
+                            + "resume automatically."));
         } else if (!filling.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "disks",
                     named(filling),
-                    "They are given no more replicas; from " + DISK_FAILURE_PERCENT
-                            + " % on they may refuse writes that need space.",
-                    "Make room on the disk, or add servers: ringkv server --join HOST:PORT."));
+                    "These servers get no new replicas. At " + DISK_FAILURE_PERCENT
+                            + " % they may start to refuse writes that need space.",
+                    "Free disk space, or add servers with ringkv server --join HOST:PORT."));
         } else {
             found.add(DoctorFinding.ok("disks", "all below " + DISK_WARNING_PERCENT + " %"));
         }
@@ -251,7 +257,7 @@ final class ClusterChecks {
         return label + " " + usedPercent + " %, " + Sizes.bytes(freeBytes) + " free";
     }
 
-    /** A full one ends the manager, and another one after it: they hold the same. */
+    /** A manager exits when its disk is full, and the others may soon follow, since they store the same data. */
     private void managerDisks() {
         TreeMap<Long, String> byUse = new TreeMap<>();
         managers.forEach((manager, identity) -> {
@@ -270,9 +276,9 @@ final class ClusterChecks {
             found.add(DoctorFinding.ok("manager disks", "all below " + DISK_WARNING_PERCENT + " %"));
             return;
         }
-        String impact =
-                "A manager whose disk is full ends. Without a majority of them nobody repairs or takes in servers.";
-        String help = "Make room on the disk, or let another manager take the place: ringkv manager add HOST:PORT.";
+        String impact = "A manager exits when its disk is full. Without a majority of managers, replicas are "
+                + "not repaired and servers cannot join.";
+        String help = "Free disk space, or add a replacement manager with ringkv manager add HOST:PORT.";
         found.add(
                 byUse.lastKey() >= MANAGER_DISK_FAILURE_PERCENT
                         ? DoctorFinding.failure("manager disks", named(filling), impact, help)
@@ -299,9 +305,9 @@ final class ClusterChecks {
                         ? DoctorFinding.warning(
                                 "versions",
                                 String.join("; ", mix),
-                                "A mix is meant for the time of an upgrade only.",
-                                "Restart the older ones with the newer release, one after the other; servers after ringkv server"
-                                        + " maintenance LABEL on.")
+                                "Mixed versions are intended only for the duration of an upgrade.",
+                                "Restart the older processes with the newer release, one at a time. Before restarting a"
+                                        + " server, run ringkv server maintenance LABEL on.")
                         : DoctorFinding.ok("versions", mix.isEmpty() ? "not known yet" : mix.get(0)));
     }
 
@@ -315,35 +321,36 @@ final class ClusterChecks {
         if (view.status().getOperationsPaused()) {
             found.add(DoctorFinding.warning(
                     "operations",
-                    "paused, " + operations.size() + " wait",
-                    "Nothing is repaired, moved or emptied meanwhile.",
-                    "ringkv op resume"));
+                    "paused, " + operations.size() + " waiting",
+                    "Nothing is repaired, moved or drained while operations are paused.",
+                    "Run ringkv op resume."));
         } else if (!retried.isEmpty()) {
             found.add(DoctorFinding.warning(
                     "operations",
-                    "tried again, or being undone: " + named(retried),
-                    "Repair or move takes longer.",
-                    "What they wait for: ringkv op show " + retried.get(0) + "."));
+                    "retried or being rolled back: " + named(retried),
+                    "These repairs or moves take longer than usual.",
+                    "Run ringkv op show " + retried.get(0) + " to see what the operation is waiting for."));
         } else {
-            found.add(DoctorFinding.ok("operations", operations.size() + " under way"));
+            found.add(DoctorFinding.ok("operations", operations.size() + " in progress"));
         }
     }
 
     private void factor() {
         int factor = view.status().getReplicationFactor();
-        String evidence = "each shard is to have " + factor + (factor == 1 ? " replica" : " replicas");
+        String evidence = "each shard should have " + factor + (factor == 1 ? " replica" : " replicas");
         if (factor == 1) {
             found.add(DoctorFinding.warning(
                     "replication factor",
                     evidence,
-                    "A server that is lost takes its data with it.",
-                    "With 3 servers: ringkv cluster set replication-factor 3."));
+                    "If a server is lost, its data is lost too.",
+                    "With at least 3 servers, run ringkv cluster set replication-factor 3."));
         } else if (factor % 2 == 0) {
             found.add(DoctorFinding.warning(
                     "replication factor",
                     evidence,
-                    "It survives no more failures than " + (factor - 1) + " and costs one replica more.",
-                    "ringkv cluster set replication-factor " + (factor - 1)));
+                    "This factor tolerates no more failures than a factor of " + (factor - 1)
+                            + ", but costs one more replica.",
+                    "Run ringkv cluster set replication-factor " + (factor - 1) + "."));
         } else {
             found.add(DoctorFinding.ok("replication factor", evidence));
         }
@@ -357,15 +364,15 @@ final class ClusterChecks {
                 .toList();
         int replicas = spread(serving, ServerStatus::getReplicas);
         int leaders = spread(serving, view::leaders);
-        String evidence = "replicas differ by " + replicas + " between servers, leaders by " + leaders;
+        String evidence = "replica counts differ by " + replicas + " between servers, leader counts by " + leaders;
         boolean isUneven = replicas > 2 || leaders > 2;
         found.add(
                 isUneven && view.status().getOperationsCount() == 0
                         ? DoctorFinding.warning(
                                 "balance",
                                 evidence,
-                                "Some servers do more than others.",
-                                "What the manager wants to do, and why not: ringkv plan now.")
+                                "Some servers carry more load than others.",
+                                "Run ringkv plan now to see what the manager would move, and what prevents it.")
                         : DoctorFinding.ok("balance", evidence));
     }
 

@@ -29,13 +29,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code doctor}. */
+/** Implements {@code ringkv doctor}. */
 @Command(
         name = "doctor",
         description = {
-            "Look for what is wrong: with evidence, what comes of it, and what helps.",
-            "With --machine also this machine and the disk of a directory: writes there for",
-            "a moment. Exit code 8 when something fails; warnings alone are no failure."
+            "Check the cluster for problems. Each finding comes with evidence, its impact and advice.",
+            "With --machine, also checks this machine and the disk of a directory, where it briefly"
+                    + " writes a temporary file.",
+            "Exit code 8 if a check fails; warnings do not change the exit code."
         },
         footer = {
             "",
@@ -45,20 +46,20 @@ import picocli.CommandLine.Option;
             "  ringkv doctor -o json | jq '.checks[] | select(.severity != \"OK\")'"
         })
 public final class DoctorCommand extends ClientCommand {
-    /** One that is down does not hold up all that is known of the others. */
-    private static final long MANAGER_PATIENCE_MILLIS = 2_000;
+    /** Keeps a manager that is down from delaying the whole report. */
+    private static final long MANAGER_TIMEOUT_MILLIS = 2_000;
 
     @Option(
             names = "--machine",
             paramLabel = "DIRECTORY",
-            description = "Measure this machine too, with its disk where this directory is.")
+            description = "Also check this machine, and the disk that holds this directory.")
     private @Nullable Path directory;
 
     @Override
     protected int run(RingKvClient client, Console console) throws Exception {
-        List<DoctorFinding> checks = new ArrayList<>(examineCluster(client));
+        List<DoctorFinding> checks = new ArrayList<>(checkCluster(client));
         if (directory != null) {
-            checks.addAll(examineMachine(directory));
+            checks.addAll(checkMachine(directory));
         }
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
@@ -67,12 +68,12 @@ public final class DoctorCommand extends ClientCommand {
         } else {
             print(checks, console);
         }
-        boolean isIll = checks.stream().anyMatch(check -> check.severity() == DoctorFinding.Severity.FAILURE);
-        return isIll ? ExitCode.UNHEALTHY.value() : 0;
+        boolean hasFailure = checks.stream().anyMatch(check -> check.severity() == DoctorFinding.Severity.FAILURE);
+        return hasFailure ? ExitCode.UNHEALTHY.value() : 0;
     }
 
-    /** A cluster that cannot be asked is the first finding, and must not hide what the machine shows. */
-    private List<DoctorFinding> examineCluster(RingKvClient client) throws InterruptedException {
+    /** An unreachable cluster is reported as a finding, so that the machine checks still run. */
+    private List<DoctorFinding> checkCluster(RingKvClient client) throws InterruptedException {
         try {
             ClusterView view = new ClusterView(
                     client.blocking().status(ReadOptions.defaults().withTimeout(timeout())));
@@ -81,8 +82,8 @@ public final class DoctorCommand extends ClientCommand {
             return List.of(DoctorFinding.failure(
                     "cluster",
                     String.valueOf(e.getMessage()),
-                    "Nothing is known of the cluster.",
-                    "Start its processes, or say where they are: --endpoints HOST:PORT."));
+                    "The state of the cluster is unknown.",
+                    "Start the cluster's processes, or give their addresses with --endpoints HOST:PORT."));
         }
     }
 
@@ -90,11 +91,11 @@ public final class DoctorCommand extends ClientCommand {
         try {
             return ServerSuspicionCommand.ask(client, "", timeout());
         } catch (ExecutionException noLeader) {
-            return List.of(); // the check of the managers says so
+            return List.of(); // the "managers" check reports this
         }
     }
 
-    /** Of those that answer, by label. */
+    /** Returns the identities of the managers that answer, by label. */
     private Map<String, ProcessIdentity> managers(ClusterView view) {
         Map<HostPort, String> labels = new LinkedHashMap<>();
         for (ManagerStatus manager : view.status().getManagersList()) {
@@ -104,18 +105,18 @@ public final class DoctorCommand extends ClientCommand {
             }
         }
         Map<String, ProcessIdentity> managers = new TreeMap<>();
-        try (ProcessProbe doors = new ProcessProbe(List.copyOf(labels.keySet()))) {
-            doors.identify(Math.min(MANAGER_PATIENCE_MILLIS, timeout().toMillis()))
+        try (ProcessProbe probe = new ProcessProbe(List.copyOf(labels.keySet()))) {
+            probe.identify(Math.min(MANAGER_TIMEOUT_MILLIS, timeout().toMillis()))
                     .forEach((address, identity) ->
                             identity.ifPresent(found -> managers.put(String.valueOf(labels.get(address)), found)));
         }
         return managers;
     }
 
-    private static List<DoctorFinding> examineMachine(Path directory) {
+    private static List<DoctorFinding> checkMachine(Path directory) {
         if (!Files.isDirectory(directory)) {
             throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "--machine " + directory + " is not a directory that exists");
+                    ErrorCode.INVALID_ARGUMENT, "--machine " + directory + " is not an existing directory");
         }
         try {
             return MachineChecks.of(MachineFacts.measure(directory, NanoClock.system()));
@@ -123,8 +124,8 @@ public final class DoctorCommand extends ClientCommand {
             return List.of(DoctorFinding.failure(
                     "disk",
                     "writing to " + directory + " failed: " + e.getMessage(),
-                    "A server cannot work there.",
-                    "Check path, owner, permissions and disk."));
+                    "A server cannot use this directory.",
+                    "Check the path, its owner and permissions, and the disk."));
         }
     }
 

@@ -1,13 +1,13 @@
 package io.ringkv.cli.doctor;
 
 /**
- * One thing that {@code doctor} looked at.
+ * The result of one {@code doctor} check.
  *
  * @param check name of the check
- * @param severity how bad it is
- * @param evidence what was seen, with figures
- * @param impact what comes of it; empty when nothing is wrong
- * @param help the command that helps, or what to do; empty when nothing is wrong
+ * @param severity how serious the finding is
+ * @param evidence what was observed, with figures
+ * @param impact the consequences; empty if nothing is wrong
+ * @param help the command to run or the action to take; empty if nothing is wrong
  */
 record DoctorFinding(String check, Severity severity, String evidence, String impact, String help) {
 
@@ -15,7 +15,7 @@ record DoctorFinding(String check, Severity severity, String evidence, String im
     enum Severity {
         /** Nothing is wrong. */
         OK,
-        /** Nothing is lost yet; look after it. */
+        /** Nothing is lost yet, but the finding needs attention. */
         WARNING,
         /** Something does not work, or the next failure costs data or service. */
         FAILURE

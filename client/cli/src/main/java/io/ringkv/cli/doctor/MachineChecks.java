@@ -3,7 +3,7 @@ package io.ringkv.cli.doctor;
 import io.ringkv.cli.output.Sizes;
 import java.util.List;
 
-/** Looks for what is wrong with a machine that is to run a server. Pure. */
+/** The {@code doctor --machine} checks of a machine that runs, or will run, a server. Pure. */
 final class MachineChecks {
     private static final long SYNC_WARNING_MICROS = 10_000;
     private static final long SYNC_FAILURE_MICROS = 100_000;
@@ -19,20 +19,24 @@ final class MachineChecks {
     }
 
     private static DoctorFinding sync(MachineFacts facts) {
-        String evidence = "forcing 4 KiB takes " + facts.syncMedianMicros() + " us (median), " + facts.syncWorstMicros()
-                + " us at most";
-        String impact =
-                "Every write waits for this, on a majority of its replicas; long pauses cost leaders their lead.";
+        String evidence = "an fsync of 4 KiB takes " + facts.syncMedianMicros() + " us (median), "
+                + facts.syncWorstMicros() + " us at most";
+        String impact = "Every write waits for an fsync on a majority of its replicas, and long pauses make "
+                + "leaders step down.";
         if (facts.syncMedianMicros() > SYNC_FAILURE_MICROS) {
             return DoctorFinding.failure(
-                    "fsync", evidence, impact, "Use a directory on a local SSD: ringkv server --data DIRECTORY.");
+                    "fsync",
+                    evidence,
+                    impact,
+                    "Put the data directory on a local SSD: ringkv server --data DIRECTORY.");
         }
         return facts.syncMedianMicros() > SYNC_WARNING_MICROS || facts.syncWorstMicros() > SYNC_WORST_MICROS
                 ? DoctorFinding.warning(
                         "fsync",
                         evidence,
                         impact,
-                        "Use a directory on a local SSD that nobody else keeps busy: ringkv server --data DIRECTORY.")
+                        "Put the data directory on a local SSD that no other process keeps busy: ringkv server "
+                                + "--data DIRECTORY.")
                 : DoctorFinding.ok("fsync", evidence);
     }
 
@@ -40,15 +44,16 @@ final class MachineChecks {
         if (limit.files() == 0) {
             return DoctorFinding.ok("open files", "the limit is not known");
         }
-        String whose = limit.pid() == 0 ? "what is started from this shell" : "process " + limit.pid();
+        String whose = limit.pid() == 0 ? "a process started from this shell" : "process " + limit.pid();
         String evidence = whose + " may have " + (limit.files() == Long.MAX_VALUE ? "any number of" : limit.files())
                 + " files open";
         return limit.files() < OPEN_FILES_LEAST
                 ? DoctorFinding.warning(
                         "open files",
                         evidence,
-                        "A server needs some files per replica, and one per connection.",
-                        "ulimit -n 65536, or LimitNOFILE of the service; then start it anew.")
+                        "A server needs several file descriptors per replica, and one per connection.",
+                        "Raise the limit with ulimit -n 65536, or with LimitNOFILE in the service unit, and "
+                                + "restart the process.")
                 : DoctorFinding.ok("open files", evidence);
     }
 
@@ -62,8 +67,8 @@ final class MachineChecks {
                 ? DoctorFinding.warning(
                         "disk space",
                         evidence,
-                        "A server here is given no replicas, and may soon refuse writes.",
-                        "Make room, or use another disk: ringkv server --data DIRECTORY.")
+                        "A server on this disk gets no new replicas, and may soon refuse writes.",
+                        "Free disk space, or use another disk: ringkv server --data DIRECTORY.")
                 : DoctorFinding.ok("disk space", evidence);
     }
 

@@ -11,14 +11,14 @@ import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 
 /**
- * What was measured of a machine and one of its disks.
+ * Measurements of a machine and one of its disks.
  *
- * @param syncMedianMicros median time to force 4 KiB to the disk
- * @param syncWorstMicros longest of all
- * @param freeBytes free on the disk
+ * @param syncMedianMicros median time to write and fsync 4 KiB
+ * @param syncWorstMicros longest such time
+ * @param freeBytes free space on the disk
  * @param totalBytes size of the disk
- * @param openFiles most files a process may have open
- * @param javaVersion feature version of this Java
+ * @param openFiles the limit on open files
+ * @param javaVersion feature version of this JVM
  */
 record MachineFacts(
         long syncMedianMicros,
@@ -32,8 +32,8 @@ record MachineFacts(
     private static final int NANOS_PER_MICRO = 1_000;
 
     /**
-     * Measures, for a second at most unless the disk is very slow: writes to a file of its own in the directory, and deletes
-     * it.
+     * Takes the measurements with a temporary file in the directory, which is deleted afterwards. Takes at most a
+     * second unless the disk is very slow.
      */
     static MachineFacts measure(Path directory, NanoClock clock) throws IOException {
         Path file = Files.createTempFile(directory, "ringkv-doctor", ".tmp");

@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * How many files a process may have open.
+ * The limit on the number of files that a process may have open.
  *
  * @param pid of the server or manager whose limit it is; 0 = of this process, and of what is started from the same shell
  * @param files the limit; 0 = not known
@@ -19,10 +19,10 @@ record OpenFileLimit(long pid, long files) {
     private static final String LINE = "Max open files";
 
     /**
-     * Finds the limit that counts. A service has one of its own: the lowest of those that run with their data in the
-     * directory, or right below it. That of this process is only the next best.
+     * Finds the relevant limit. A service has its own limit, so this is the lowest among the processes whose data
+     * directory is the given directory or a direct child. If there are none, it is the limit of this process.
      *
-     * @param processes where the system tells of its processes: {@code /proc}
+     * @param processes the process file system, normally {@code /proc}
      */
     static OpenFileLimit find(Path directory, Path processes) throws IOException {
         try (Stream<Path> below = Files.list(directory)) {
@@ -36,12 +36,12 @@ record OpenFileLimit(long pid, long files) {
         }
     }
 
-    /** Who has written into a data directory that it runs there; 0 if nobody has. */
+    /** Returns the pid in the {@code run.json} of a data directory, or 0 if there is none. */
     private static long processOf(Path data) {
         try {
             Matcher pid = PID.matcher(Files.readString(data.resolve("run.json")));
             return pid.find() ? Long.parseLong(pid.group(1)) : 0;
-        } catch (IOException nobody) {
+        } catch (IOException noRunFile) {
             return 0;
         }
     }

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Looks for what is wrong with the machines of a cluster, by what its servers say of themselves. Pure. */
+/** The {@code doctor} checks of disk trend, clocks and heap, based on the servers' heartbeats. Pure. */
 final class VitalsChecks {
     private static final int PERCENT = 100;
     private static final long CLOCK_WARNING_MILLIS = 1_000;
@@ -25,12 +25,10 @@ final class VitalsChecks {
         this.servers = view.servers().stream().filter(ServerStatus::hasVitals).toList();
     }
 
-    /** All checks; none when no server is heard by a manager that leads. */
+    /** Runs all checks. Returns nothing if no manager leader has received a heartbeat. */
     static List<DoctorFinding> of(ClusterView view) {
-        VitalsChecks examination = new VitalsChecks(view);
-        return examination.servers.isEmpty()
-                ? List.of()
-                : List.of(examination.diskTrend(), examination.clocks(), examination.heaps());
+        VitalsChecks checks = new VitalsChecks(view);
+        return checks.servers.isEmpty() ? List.of() : List.of(checks.diskTrend(), checks.clocks(), checks.heaps());
     }
 
     private DoctorFinding diskTrend() {
@@ -41,12 +39,12 @@ final class VitalsChecks {
                         + Sizes.millis(
                                 TimeUnit.SECONDS.toMillis(server.getVitals().getDiskFullInSeconds())));
         return filling == null
-                ? DoctorFinding.ok("disk trend", "no server sees its disk full within 3 days")
+                ? DoctorFinding.ok("disk trend", "no disk is expected to fill up within 3 days")
                 : DoctorFinding.warning(
                         "disk trend",
-                        filling + ", at the pace of the last hour",
+                        filling + ", at the rate of the last hour",
                         "A server whose disk is nearly full refuses writes that need space.",
-                        "Add servers before that, or make room: ringkv server --join HOST:PORT.");
+                        "Free disk space in time, or add servers with ringkv server --join HOST:PORT.");
     }
 
     private DoctorFinding clocks() {
@@ -63,9 +61,9 @@ final class VitalsChecks {
                 : DoctorFinding.warning(
                         "clocks",
                         wrong + " of the manager's",
-                        "No data is at risk: nothing is decided by the time of day. But the times in logs and in the"
-                                + " history of the ring do not fit together.",
-                        "Let the machines set their clocks by the network: chronyc tracking, or timedatectl.");
+                        "No data is at risk, because correctness does not depend on wall clocks. However, "
+                                + "timestamps in the logs and in the ring history will be inconsistent.",
+                        "Synchronize the clocks with NTP. Check it with chronyc tracking or timedatectl.");
     }
 
     private DoctorFinding heaps() {
@@ -76,13 +74,14 @@ final class VitalsChecks {
         return full == null
                 ? DoctorFinding.ok(
                         "memory",
-                        tightest.map(server -> "least on " + label(server) + ": " + perReplica(server))
+                        tightest.map(server -> "lowest on " + label(server) + ": " + perReplica(server))
                                 .orElse("not known yet"))
                 : DoctorFinding.warning(
                         "memory",
-                        full + " after the last collection",
-                        "Collections take ever more time, and a server that runs out of memory ends.",
-                        "Give the processes more, such as RINGKV_HEAP=4g, or add servers: ringkv server --join HOST:PORT.");
+                        full + " after the last garbage collection",
+                        "Garbage collection takes more and more time, and a server that runs out of memory exits.",
+                        "Increase the heap, for example with RINGKV_HEAP=4g, or add servers with ringkv server "
+                                + "--join HOST:PORT.");
     }
 
     private static long heapShare(ServerStatus server) {
@@ -102,7 +101,7 @@ final class VitalsChecks {
         return server.getServer().getLabel();
     }
 
-    /** Those that something is wrong with, and what; null if there are none. */
+    /** Lists the servers that match, each with its description; null if none does. */
     private @Nullable String named(Predicate<ServerStatus> isWrong, Function<ServerStatus, String> what) {
         List<String> wrong = servers.stream()
                 .filter(isWrong)

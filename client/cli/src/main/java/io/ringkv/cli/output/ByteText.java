@@ -7,7 +7,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Bytes as text where they are text, as base64 where they are not.
+ * Renders bytes as text if they are valid UTF-8, and as base64 otherwise.
  *
  * <p>In JSON a field {@code "key"} or {@code "value"} holds plain text; where the bytes are not valid UTF-8 it holds
  * base64, and a field {@code "keyEncoding"} or {@code "encoding"} says so. Threading: stateless.

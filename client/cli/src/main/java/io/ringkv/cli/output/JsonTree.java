@@ -40,8 +40,9 @@ public final class JsonTree {
     }
 
     /**
-     * Writes the tree indented. Lists are read one element after the other as they are written, and counters when it is their
-     * turn, so that a list need not fit into memory. If one fails, nothing is done to end the document: it must not look complete.
+     * Writes the tree with indentation. Lists are iterated, and counters read, only when they are written, so a list
+     * need not fit into memory. If an iteration fails, the document is left unterminated so that it does not look
+     * complete.
      */
     public static void prettyTo(OutputStream out, Object tree) throws IOException {
         OutputStream buffer = new BufferedOutputStream(out, BUFFER_BYTES);

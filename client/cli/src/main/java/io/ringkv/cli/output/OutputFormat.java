@@ -2,9 +2,9 @@ package io.ringkv.cli.output;
 
 import java.util.Locale;
 
-/** Form of a command's standard output. */
+/** The format of a command's standard output. */
 public enum OutputFormat {
-    /** Aligned columns or plain text, for people. */
+    /** Human-readable columns or plain text. */
     TABLE,
     /** One JSON document with a {@code schema} field; only ever gains fields. */
     JSON,
@@ -12,7 +12,7 @@ public enum OutputFormat {
     JSONL,
     /** Exactly the bytes of values, nothing else. */
     RAW,
-    /** A picture; only where there is something to draw. */
+    /** An SVG image; supported only by commands that draw something. */
     SVG;
 
     @Override

@@ -2,7 +2,7 @@ package io.ringkv.cli.output;
 
 import java.util.Locale;
 
-/** Sizes, durations and rates as people read them. Threading: stateless. */
+/** Formats sizes, counts and durations in human-readable form. Threading: stateless. */
 public final class Sizes {
     private static final String[] UNITS = {"B", "KiB", "MiB", "GiB", "TiB", "PiB"};
 

@@ -1,2 +1,2 @@
-/** How commands print: tables for people, JSON for programs, raw bytes for pipes. */
+/** Output formats of commands: human-readable tables, JSON for programs, and raw bytes for pipes. */
 package io.ringkv.cli.output;

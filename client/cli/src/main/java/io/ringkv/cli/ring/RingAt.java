@@ -11,7 +11,7 @@ import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import java.time.Duration;
 
-/** The ring as it was. Stateless. */
+/** Fetches the shard map of an earlier ring epoch. Stateless. */
 public final class RingAt {
 
     private RingAt() {}
@@ -25,7 +25,7 @@ public final class RingAt {
                 client.admin().ask(question, timeout).get().getRingAt());
     }
 
-    /** What a shard map says, in the form of a status; who leads and what is reported is not in it. */
+    /** Converts a shard map to a status, without leaders or anything else that comes from heartbeats. */
     public static ClusterStatus status(ShardMap map) {
         ClusterStatus.Builder status = ClusterStatus.newBuilder()
                 .setClusterId(IdMessages.toBytes(map.cluster()))

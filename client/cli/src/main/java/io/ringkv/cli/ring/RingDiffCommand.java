@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code ring diff A B}. */
+/** Implements {@code ringkv ring diff A B}. */
 @Command(
         name = "diff",
-        description = "What differs between two ring epochs: servers, replicas of shards, ranges.",
+        description = "Show the differences between two ring epochs: servers, replicas and ranges.",
         footer = {"", "Example:", "  ringkv ring diff 12 41"})
 public final class RingDiffCommand extends ClientCommand {
 
-    @Parameters(index = "0", paramLabel = "FROM", description = "The one ring epoch.")
+    @Parameters(index = "0", paramLabel = "FROM", description = "The first ring epoch.")
     private long from;
 
-    @Parameters(index = "1", paramLabel = "TO", description = "The other one.")
+    @Parameters(index = "1", paramLabel = "TO", description = "The second ring epoch.")
     private long to;
 
     @Override

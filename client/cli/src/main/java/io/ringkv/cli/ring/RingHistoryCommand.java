@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code ring history}. */
+/** Implements {@code ringkv ring history}. */
 @Command(
         name = "history",
-        description = "What changed the ring, epoch by epoch; the manager keeps the youngest 1000 events.",
+        description = "List the events that changed the ring, by epoch. The manager keeps the latest 1000 events.",
         footer = {"", "Examples:", "  ringkv ring history --limit 20", "  ringkv ring history --all -o jsonl"})
 public final class RingHistoryCommand extends ClientCommand {
 
     @Option(
             names = "--limit",
             paramLabel = "N",
-            description = "The youngest N events; 0 for all that are kept. Default: ${DEFAULT-VALUE}.")
+            description = "Show the latest N events; 0 for all. Default: ${DEFAULT-VALUE}.")
     private int limit = 50;
 
-    @Option(names = "--all", description = "Also events that left the published shard map as it was.")
+    @Option(names = "--all", description = "Include events that did not change the published shard map.")
     private boolean all;
 
     @Override

@@ -4,12 +4,12 @@ import io.ringkv.common.ring.TokenRange;
 import java.util.List;
 
 /**
- * What a drawing of the ring shows. Pure data, without ids: servers and shards are known by what people call them.
+ * The content of a drawing of the ring. Pure data; servers are identified by label and shards by number.
  *
- * @param title what stands in the middle, line by line
+ * @param title the lines in the centre
  * @param servers in the order of their rings, outermost first
  * @param arcs in the order of their ends
- * @param moves replicas that are on their way
+ * @param moves replicas that are being moved
  * @param healthy whether nothing is wrong
  */
 public record RingPicture(List<String> title, List<Server> servers, List<Arc> arcs, List<Move> moves, boolean healthy) {
@@ -27,7 +27,7 @@ public record RingPicture(List<String> title, List<Server> servers, List<Arc> ar
      *
      * @param label its name
      * @param note its state, and zone if it has one
-     * @param well it is heard and stays
+     * @param well whether it is ACTIVE
      * @param replicas how many shards have a replica on it
      * @param leaders how many it leads
      * @param bytes data it holds
@@ -75,12 +75,12 @@ public record RingPicture(List<String> title, List<Server> servers, List<Arc> ar
      * A replica.
      *
      * @param server index of its server
-     * @param well it takes part and is complete
+     * @param well whether it is running and caught up
      */
     public record Copy(int server, boolean well) {}
 
     /**
-     * A replica on its way.
+     * A replica that is being moved.
      *
      * @param shard number of its shard
      * @param from index of the server it leaves, -1 if there is none

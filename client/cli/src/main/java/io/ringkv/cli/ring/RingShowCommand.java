@@ -18,12 +18,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code ring show}. */
+/** Implements {@code ringkv ring show}. */
 @Command(
         name = "show",
         description = {
-            "Draw the ring: who leads which part of it, and where its replicas are.",
-            "With -o svg as a picture: arcs coloured by leader, a ring for each server."
+            "Draw the ring, with the leader of each range and the number of replicas on each server.",
+            "With -o svg, produces an image: arcs are coloured by leader, and each server has a "
+                    + "ring that shows its replicas."
         },
         footer = {"", "Examples:", "  ringkv ring show", "  ringkv ring show -o svg > ring.svg"})
 public final class RingShowCommand extends InspectCommand {
@@ -120,7 +121,7 @@ public final class RingShowCommand extends InspectCommand {
                 shard.getDataBytes());
     }
 
-    /** Without a report nothing is known against it. */
+    /** A replica without a status entry is assumed to be healthy. */
     private static boolean isWell(@Nullable ReplicaStatus report) {
         return report == null || (report.getReported() && report.getFailure().isEmpty() && report.getCaughtUp());
     }

@@ -5,10 +5,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The ring as an SVG picture that stands alone. Clockwise from token zero at the top. The outer band is coloured by leader;
- * inside it each server has a ring of its own, with a piece wherever it holds a replica, and a stronger one where it leads;
- * replicas that are not well are hollow, and those on their way are arrows from ring to ring. Pure; one instance draws one
- * picture.
+ * Draws the ring as a standalone SVG image, clockwise from token zero at the top. The outer band is coloured by leader.
+ * Inside it each server has its own ring, with a segment for each replica and a stronger one where it leads. Unhealthy
+ * replicas are hollow, and moves are arrows between rings. Pure; one instance draws one image.
  */
 public final class RingSvg {
 
@@ -72,9 +71,9 @@ public final class RingSvg {
     }
 
     private static final List<String> KEY = List.of(
-            "outer band: who leads the shard of this number",
-            "strong piece: replica that leads; pale: that follows",
-            "hollow: not well, or catching up; arrow: moving");
+            "outer band: shard number, coloured by leader",
+            "strong segment: leader; pale segment: follower",
+            "hollow: unhealthy or catching up; arrow: moving");
 
     private static final String FONTS = "Inter, 'Helvetica Neue', 'DejaVu Sans', Arial, sans-serif";
 
@@ -119,9 +118,9 @@ public final class RingSvg {
     }
 
     private void arc(RingPicture.Arc arc) {
-        String leader = arc.leader() < 0 ? "nobody" : label(arc.leader());
+        String leader = arc.leader() < 0 ? "(none)" : label(arc.leader());
         add(
-                "<g><title>shard %d, led by %s, %s keys, %s, %s</title>\n",
+                "<g><title>shard %d, leader %s, %s keys, %s, %s</title>\n",
                 arc.shard(), escape(leader), Sizes.count(arc.keys()), Sizes.bytes(arc.bytes()), arc.range());
         add("<path fill=\"%s\" d=\"%s\"/>\n", ServerColors.web(arc.leader()), band(arc, BAND_INNER, BAND_OUTER));
         if (arc.size() * 2 * Math.PI * BAND_INNER >= LABEL_ARC_LEAST) {
@@ -273,7 +272,7 @@ public final class RingSvg {
     }
 
     private String label(int server) {
-        return server < 0 ? "nobody" : picture.servers().get(server).label();
+        return server < 0 ? "(none)" : picture.servers().get(server).label();
     }
 
     private static double x(double turn, double radius) {

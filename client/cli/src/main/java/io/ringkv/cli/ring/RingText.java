@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ring as a circle of characters. Clockwise from the top; each place shows the letter of the server that leads there, and
- * the number of a shard stands outside the middle of its arc. Pure; one instance draws one picture.
+ * Draws the ring as a circle of characters, clockwise from the top. Each position shows the letter of the server that
+ * leads it, and shard numbers stand outside the middle of their arcs. Pure; one instance draws one picture.
  */
 public final class RingText {
 
@@ -21,7 +21,7 @@ public final class RingText {
     private static final double ASPECT = 2.05;
 
     private static final String LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
-    private static final char NOBODY = '.';
+    private static final char NO_LEADER = '.';
 
     private final RingPicture picture;
     private final boolean colored;
@@ -92,10 +92,10 @@ public final class RingText {
     }
 
     private static char letter(int server) {
-        return server < 0 ? NOBODY : LETTERS.charAt(server % LETTERS.length());
+        return server < 0 ? NO_LEADER : LETTERS.charAt(server % LETTERS.length());
     }
 
-    /** Numbers of shards, as far as they do not stand in each other's way. */
+    /** Draws the shard numbers, skipping those that would overlap. */
     private void drawNumbers() {
         for (RingPicture.Arc arc : picture.arcs()) {
             String number = Integer.toString(arc.shard());
@@ -165,7 +165,7 @@ public final class RingText {
                     + server.note());
         }
         if (picture.arcs().stream().anyMatch(arc -> arc.leader() < 0)) {
-            legend.add(NOBODY + " nobody leads, or it is not known");
+            legend.add(NO_LEADER + " no leader, or leader unknown");
         }
         for (RingPicture.Move move : picture.moves()) {
             legend.add("shard " + move.shard() + ": " + name(move.from()) + " -> " + name(move.to()));

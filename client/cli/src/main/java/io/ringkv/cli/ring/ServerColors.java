@@ -3,10 +3,10 @@ package io.ringkv.cli.ring;
 import java.util.List;
 import java.util.Locale;
 
-/** A colour for each server, as different as can be; the first ten were chosen to be told apart by most people. */
+/** Assigns a distinct colour to each server. The first ten are chosen to be easy to tell apart. */
 final class ServerColors {
 
-    static final String NOBODY = "#c9ced6";
+    static final String NO_LEADER = "#c9ced6";
 
     private static final List<String> FIRST = List.of(
             "#4e79a7", "#f28e2b", "#59a14f", "#e15759", "#76b7b2", "#b07aa1", "#edc948", "#9c755f", "#ff9da7",
@@ -19,7 +19,7 @@ final class ServerColors {
     /** For SVG. */
     static String web(int server) {
         if (server < 0) {
-            return NOBODY;
+            return NO_LEADER;
         }
         if (server < FIRST.size()) {
             return FIRST.get(server);

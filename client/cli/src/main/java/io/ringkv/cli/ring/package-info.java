@@ -1,2 +1,2 @@
-/** Pictures of the ring, for terminals and as SVG. Pure: data in, text out. */
+/** The {@code ring} commands, and the drawing of the ring as text and as SVG. */
 package io.ringkv.cli.ring;

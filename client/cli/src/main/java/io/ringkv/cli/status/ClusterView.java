@@ -25,7 +25,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link ClusterStatus} says, put into words: counts, names instead of ids, and a list of what is wrong. Pure.
+ * Interprets a {@link ClusterStatus} for display: counts, labels instead of ids, and a list of problems. Pure.
  *
  * <p>Ready means: a manager leads, the shards are placed, each has a leader and its full number of healthy replicas, none is
  * known to have replicas that differ without a majority, and no server is missing. Everything else is named in {@link
@@ -45,7 +45,7 @@ public final class ClusterView {
         for (ServerStatus server : status.getServersList()) {
             long id = server.getServer().getServerId();
             labels.put(id, server.getServer().getLabel());
-            if (isAsWanted(server)) {
+            if (isInService(server)) {
                 activeServers.add(id);
             }
             if (server.getReadOnly()) {
@@ -74,7 +74,7 @@ public final class ClusterView {
                 .toList();
     }
 
-    /** Members of the manager group, and those that stand by, in the order of their labels. */
+    /** Members of the manager group, and standbys, in the order of their labels. */
     List<ManagerStatus> managers() {
         return status.getManagersList().stream()
                 .sorted(Comparator.comparing(
@@ -87,7 +87,7 @@ public final class ClusterView {
         return managers().stream().filter(manager -> !manager.getStandby()).toList();
     }
 
-    /** Labels of managers that stand by and are heard. */
+    /** Labels of the reachable standbys. */
     List<String> standbys() {
         return managers().stream()
                 .filter(manager -> manager.getStandby() && manager.getReachable())
@@ -140,7 +140,7 @@ public final class ClusterView {
         return isLed(shard) ? label(shard.getLeader()) : "-";
     }
 
-    /** How many shards a server leads now. Its own last report would go on counting after its death. */
+    /** How many shards a server leads now. Its own last report would be stale after a crash. */
     public int leaders(ServerStatus server) {
         return status.getComplete()
                 ? shardsByLeader.getOrDefault(server.getServer().getServerId(), 0)
@@ -168,11 +168,11 @@ public final class ClusterView {
         return state.name().replace("SERVER_STATE_", "");
     }
 
-    /** What keeps the cluster from being ready, most important first; empty when it is. */
+    /** The reasons why the cluster is not ready, most important first; empty if it is ready. */
     public List<String> problems() {
         List<String> problems = new ArrayList<>();
         if (!status.getComplete()) {
-            problems.add("no manager leader answers: reads and writes go on, but nothing is repaired");
+            problems.add("no manager leader answers: reads and writes continue, but nothing is repaired");
         }
         if (!status.getPlaced() && status.getComplete()) {
             problems.add("the shards are not placed yet: " + servers().size() + " of " + status.getExpectedServers()
@@ -190,7 +190,7 @@ public final class ClusterView {
         }
         Map<String, List<String>> unwanted = new TreeMap<>();
         for (ServerStatus server : servers()) {
-            if (!isAsWanted(server)) {
+            if (!isInService(server)) {
                 unwanted.computeIfAbsent(state(server.getServer().getState()), state -> new ArrayList<>())
                         .add(server.getServer().getLabel());
             }
@@ -203,8 +203,8 @@ public final class ClusterView {
         return problems;
     }
 
-    /** A server that is emptied on request, or worked on, is no fault of the cluster. */
-    private static boolean isAsWanted(ServerStatus server) {
+    /** Draining is requested by an operator, so it does not count as a problem. */
+    private static boolean isInService(ServerStatus server) {
         return switch (server.getServer().getState()) {
             case SERVER_STATE_ACTIVE, SERVER_STATE_DRAINING -> true;
             default -> false;
@@ -213,7 +213,7 @@ public final class ClusterView {
 
     private void addShardProblems(List<String> problems) {
         if (!status.getComplete()) {
-            return; // without a manager nobody has fresh reports of all shards
+            return; // only the manager leader has current reports of all shards
         }
         List<String> leaderless = new ArrayList<>();
         List<String> underReplicated = new ArrayList<>();
@@ -235,7 +235,7 @@ public final class ClusterView {
                 .toList();
         addList(problems, disagreeing, "without a majority of replicas that agree");
         addList(problems, leaderless, "without a leader");
-        addList(problems, full, "led by a server whose disk is full, and refuse new data");
+        addList(problems, full, "led by a server whose disk is full, so new data is refused");
         addList(problems, underReplicated, "under-replicated");
         List<String> late = shards().stream()
                 .flatMap(shard -> catchingUp(shard).stream())
@@ -247,7 +247,7 @@ public final class ClusterView {
         }
     }
 
-    /** Labels of the servers that have a replica of the shard and are not there. */
+    /** Labels of the servers that have a replica of the shard and are not in service. */
     public List<String> away(ShardStatus shard) {
         return shard.getRecord().getReplicasList().stream()
                 .map(Replica::getServerId)
@@ -257,7 +257,7 @@ public final class ClusterView {
                 .toList();
     }
 
-    /** Labels of the servers whose replica runs but lacks what was written while it was away. */
+    /** Labels of the servers whose replica is running but has not caught up yet. */
     List<String> catchingUp(ShardStatus shard) {
         return shard.getReplicasList().stream()
                 .filter(replica -> replica.getReported()

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Base of commands that explain. */
+/** Base class of the {@code explain} commands, which print facts supplied by the manager. */
 abstract class ExplainCommand extends ClientCommand {
 
     @Override

@@ -4,10 +4,10 @@ import io.ringkv.rpc.ExplainQuestion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code explain server ID}. */
+/** Implements {@code ringkv explain server ID}. */
 @Command(
         name = "server",
-        description = "What a server holds, what is being done about it, and what would be without it.",
+        description = "Show what a server holds, which operations involve it, and what would happen if it failed.",
         footer = {"", "Example:", "  ringkv explain server s4"})
 public final class ExplainServerCommand extends ExplainCommand {
 

@@ -4,10 +4,11 @@ import io.ringkv.rpc.ExplainQuestion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code explain shard N}. */
+/** Implements {@code ringkv explain shard N}. */
 @Command(
         name = "shard",
-        description = "Which rule placed a shard, what it waits for, and how many losses it survives now.",
+        description = "Show which rule placed a shard, what it is waiting for, and how many more failures it "
+                + "can tolerate.",
         footer = {"", "Example:", "  ringkv explain shard 12"})
 public final class ExplainShardCommand extends ExplainCommand {
 

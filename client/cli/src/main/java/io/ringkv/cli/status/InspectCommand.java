@@ -16,7 +16,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Base of commands that show the status of the cluster, or a part of it. */
+/** Base class of commands that show the cluster status or a part of it. */
 public abstract class InspectCommand extends ClientCommand {
     @Override
     protected int run(RingKvClient client, Console console) throws Exception {
@@ -30,11 +30,11 @@ public abstract class InspectCommand extends ClientCommand {
     protected abstract int inspect(ClusterView view, Console console);
 
     /**
-     * Shows a list in the format that is asked for.
+     * Prints a list in the requested format.
      *
-     * @param plural what the elements are called in a JSON document
-     * @param document what a JSON document says besides
-     * @param raw an element in one line for programs
+     * @param plural the name of the list's field in the JSON document
+     * @param document the other fields of the JSON document
+     * @param raw formats an element as one line for {@code -o raw}
      */
     public static <T> void list(
             Console console,

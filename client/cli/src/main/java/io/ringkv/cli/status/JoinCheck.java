@@ -7,24 +7,24 @@ import io.ringkv.rpc.ServerStatus;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a process that was just started has become a part of the cluster. Pure. */
+/** Checks whether a process that was just started has joined the cluster. Pure. */
 final class JoinCheck {
     private JoinCheck() {}
 
     /**
-     * What a process lacks to be a part of the cluster; null when nothing does. A server must have been heard since it
-     * started: after a quick restart the manager does not know yet that it was away. A manager that is no member lacks
-     * nothing; it stands by.
+     * Returns why a process has not joined yet, or null if it has. A server must have sent a heartbeat since it
+     * started, because after a quick restart the manager still lists it as active. A manager that is not a member
+     * counts as joined: it is a standby.
      *
-     * @param address where it was asked
-     * @param identity what it said, empty if nothing
+     * @param address the address that was probed
+     * @param identity the process's reply, or empty if there was none
      */
     static @Nullable String missing(String address, Optional<ProcessIdentity> identity, ClusterView view) {
         if (identity.isEmpty()) {
             return "no process answers at " + address;
         }
         if (!view.status().getComplete()) {
-            return name(identity.get()) + " answers at " + address + ", but no manager leads";
+            return name(identity.get()) + " answers at " + address + ", but there is no manager leader";
         }
         return identity.get().hasServer()
                 ? missingOfServer(identity.get(), view)
@@ -43,9 +43,11 @@ final class JoinCheck {
         if (state != ServerState.SERVER_STATE_ACTIVE && state != ServerState.SERVER_STATE_DRAINING) {
             return name(identity) + " is " + ClusterView.state(state);
         }
-        boolean isHeard = known.get().hasHeartbeatAgeMillis()
+        boolean hasSentHeartbeat = known.get().hasHeartbeatAgeMillis()
                 && known.get().getHeartbeatAgeMillis() <= identity.getUptimeMillis();
-        return isHeard ? null : "the manager has not heard " + name(identity) + " since it started";
+        return hasSentHeartbeat
+                ? null
+                : "the manager has received no heartbeat from " + name(identity) + " since it started";
     }
 
     private static @Nullable String missingOfManager(ProcessIdentity identity, ClusterView view) {
@@ -53,7 +55,7 @@ final class JoinCheck {
             if (member.getManager().getManagerId() == identity.getManager().getManagerId()) {
                 return member.getLeader() || member.getReachable()
                         ? null
-                        : name(identity) + " is not reachable for the manager that leads";
+                        : name(identity) + " is not reachable from the manager leader";
             }
         }
         return null;

@@ -13,22 +13,22 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code keyrange}. */
+/** Implements {@code ringkv keyrange}. */
 @Command(
         name = "keyrange",
-        description = "The ring: which token range belongs to which shard, its leader and its replicas.",
+        description = "List the token ranges of the ring, each with its shard, leader and replicas.",
         footer = {
             "",
             "Examples:",
             "  ringkv keyrange",
-            "  ringkv keyrange -o raw        # tab-separated, without titles",
-            "  ringkv keyrange --at 12       # in the past"
+            "  ringkv keyrange -o raw        # tab-separated, without a header",
+            "  ringkv keyrange --at 12       # at an earlier ring epoch"
         })
 public final class KeyRangeCommand extends InspectCommand {
     @Option(
             names = "--at",
             paramLabel = "EPOCH",
-            description = "As it was at this ring epoch; who led is not kept. See ringkv ring history.")
+            description = "Show the ranges at this ring epoch; past leaders are not recorded. See ringkv ring history.")
     private long at;
 
     @Override

@@ -2,7 +2,7 @@ package io.ringkv.cli.status;
 
 import java.util.Comparator;
 
-/** Order of labels as people count: s2 comes before s10. Digits compare as numbers, all else as text. */
+/** Natural order of labels, in which s2 comes before s10. Digits compare as numbers, everything else as text. */
 public enum LabelOrder implements Comparator<String> {
     INSTANCE;
 

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Many labels in few words: s1-s6, s8, s10-s50. Pure. */
+/** Abbreviates a set of labels as ranges, such as s1-s6, s8, s10-s50. Pure. */
 public final class LabelRanges {
     private static final Pattern NUMBERED = Pattern.compile("(.*?)(0|[1-9]\\d{0,8})");
 
     private LabelRanges() {}
 
-    /** Labels in the order in which people count, neighbours drawn together. */
+    /** Returns the labels in natural order, with consecutive ones merged into ranges. */
     public static String of(Collection<String> labels) {
         return of(labels, Integer.MAX_VALUE);
     }
@@ -20,7 +20,7 @@ public final class LabelRanges {
     /**
      * The same, cut short.
      *
-     * @param partsMax most ranges and single labels; of more, the number of labels that are left out is told
+     * @param partsMax maximum number of ranges and single labels; the remaining labels are only counted
      */
     public static String of(Collection<String> labels, int partsMax) {
         List<String> sorted =

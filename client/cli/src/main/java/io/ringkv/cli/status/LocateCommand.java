@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code locate KEY}. */
+/** Implements {@code ringkv locate KEY}. */
 @Command(
         name = "locate",
-        description = "Where a key lives: its token, shard, leader and replicas, whether or not the key exists.",
+        description = "Show the token, shard, leader and replicas of a key, whether or not the key exists.",
         footer = {"", "Example:", "  ringkv locate greeting"})
 public final class LocateCommand extends InspectCommand {
     @Parameters(index = "0", paramLabel = "KEY", description = "The key.")

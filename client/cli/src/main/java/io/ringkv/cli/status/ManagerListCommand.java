@@ -9,13 +9,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code manager list}. */
+/** Implements {@code ringkv manager list}. */
 @Command(
         name = "list",
-        description = {
-            "Members of the manager group and those that stand by. A standby takes the place",
-            "of a member that is DOWN by itself."
-        },
+        description = "List the members of the manager group and the standbys. A standby automatically "
+                + "replaces a member that is DOWN.",
         footer = {"", "Example:", "  ringkv manager list -o json"})
 public final class ManagerListCommand extends InspectCommand {
 
@@ -40,7 +38,7 @@ public final class ManagerListCommand extends InspectCommand {
                 manager -> manager.getManager().getLabel(),
                 () -> table(view, console));
         if (!view.status().getManagerChange().isEmpty()) {
-            console.say("Under way: " + view.status().getManagerChange());
+            console.say("In progress: " + view.status().getManagerChange());
         }
         return 0;
     }
@@ -81,6 +79,6 @@ public final class ManagerListCommand extends InspectCommand {
         if (manager.getReachable() || manager.getLeader()) {
             return console.green("reachable");
         }
-        return manager.getDown() ? console.red("DOWN") : console.yellow("silent");
+        return manager.getDown() ? console.red("DOWN") : console.yellow("unresponsive");
     }
 }

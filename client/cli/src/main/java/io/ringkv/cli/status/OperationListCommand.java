@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code op list}. */
+/** Implements {@code ringkv op list}. */
 @Command(
         name = "list",
-        description = "Operations under way: moves of replicas, transfers of leaders, repairs.",
+        description = "List the operations in progress: replica moves, leader transfers and repairs.",
         footer = {"", "Examples:", "  ringkv op list", "  ringkv op list --all -o jsonl"})
 public final class OperationListCommand extends InspectCommand {
 
-    @Option(names = "--all", description = "Also those that are over; the youngest 100 are kept.")
+    @Option(names = "--all", description = "Include finished operations; the latest 100 are kept.")
     private boolean all;
 
     private List<OperationStatus> asked = List.of();
@@ -52,7 +52,7 @@ public final class OperationListCommand extends InspectCommand {
                 operation -> Long.toString(operation.getNumber()),
                 () -> OperationView.table(view, operations));
         if (view.status().getOperationsPaused()) {
-            console.say("Operations are paused; ringkv op resume lets them go on.");
+            console.say("Operations are paused; run ringkv op resume to continue.");
         }
         return 0;
     }

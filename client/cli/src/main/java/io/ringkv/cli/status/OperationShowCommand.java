@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code op show N}. */
+/** Implements {@code ringkv op show N}. */
 @Command(
         name = "show",
-        description = "One operation: what it does and why, where it is, what went wrong.",
+        description = "Show one operation: what it does and why, its current step, and any failure.",
         footer = {"", "Example:", "  ringkv op show 12"})
 public final class OperationShowCommand extends InspectCommand {
 

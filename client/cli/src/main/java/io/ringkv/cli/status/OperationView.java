@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Operations in words, with servers by their labels. Stateless. */
+/** Formats operations as tables and JSON, with server labels instead of ids. Stateless. */
 final class OperationView {
 
     private OperationView() {}

@@ -14,7 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Asks given processes, and no others, who they are. Used by one thread. */
+/** Asks the processes at the given addresses, and no others, for their identity. Used by one thread. */
 public final class ProcessProbe implements AutoCloseable {
     private final List<HostPort> addresses;
     private final EventLoops loops;
@@ -22,11 +22,11 @@ public final class ProcessProbe implements AutoCloseable {
 
     public ProcessProbe(List<HostPort> addresses) {
         this.addresses = addresses;
-        this.loops = EventLoops.start(1, "ringkv-doors");
+        this.loops = EventLoops.start(1, "ringkv-probe");
         this.channels = new ChannelCache(loops, Math.max(1, addresses.size()));
     }
 
-    /** Asks all of them at the same time; who does not answer in time has no identity. In the order given. */
+    /** Asks all processes concurrently and keeps their order. One that does not answer in time maps to empty. */
     public Map<HostPort, Optional<ProcessIdentity>> identify(long timeoutMillis) {
         Map<HostPort, CompletableFuture<Optional<ProcessIdentity>>> asked = new LinkedHashMap<>();
         for (HostPort address : addresses) {

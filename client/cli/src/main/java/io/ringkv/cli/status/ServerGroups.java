@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/** Many servers on one screen: one line for those of a zone that are in the same state. Pure. */
+/** Summarizes many servers on one screen, with one row for each combination of zone and state. Pure. */
 final class ServerGroups {
     /** With more zones than this a line each would be no shorter than the list of servers. */
     private static final int ZONES_MAX = 12;

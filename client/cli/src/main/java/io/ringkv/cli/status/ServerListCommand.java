@@ -3,10 +3,10 @@ package io.ringkv.cli.status;
 import io.ringkv.cli.Console;
 import picocli.CommandLine.Command;
 
-/** {@code server list}. */
+/** Implements {@code ringkv server list}. */
 @Command(
         name = "list",
-        description = "Servers with their state, replicas, leaders and sizes.",
+        description = "List the servers with their state, replicas, leaders and sizes.",
         footer = {"", "Example:", "  ringkv server list -o json"})
 public final class ServerListCommand extends InspectCommand {
     @Override

@@ -19,18 +19,20 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code server suspicion}. */
+/** Implements {@code ringkv server suspicion}. */
 @Command(
         name = "suspicion",
-        description = {
-            "Who says of whom that it is silent. Besides the manager, servers notice each",
-            "other where they replicate, and each probes a few others; one-way faults are",
-            "named as such."
-        },
+        description = "Show which servers are reported as unreachable, and by whom. In addition to sending "
+                + "heartbeats to the manager, servers monitor their replication peers and probe a few "
+                + "other servers. One-way faults are identified as such.",
         footer = {"", "Examples:", "  ringkv server suspicion", "  ringkv server suspicion s7"})
 public final class ServerSuspicionCommand extends ClientCommand {
 
-    @Parameters(index = "0", arity = "0..1", paramLabel = "ID", description = "Only this server; label or id.")
+    @Parameters(
+            index = "0",
+            arity = "0..1",
+            paramLabel = "ID",
+            description = "Label or id of one server to show. Default: all.")
     private String server = "";
 
     @Override
@@ -48,7 +50,7 @@ public final class ServerSuspicionCommand extends ClientCommand {
     }
 
     /**
-     * Asks who is accused by whom.
+     * Asks the manager which servers report which others as unreachable.
      *
      * @param server label or id of one server; empty for all
      */
@@ -90,7 +92,7 @@ public final class ServerSuspicionCommand extends ClientCommand {
     }
 
     private static Table table(List<ServerSuspicion> servers) {
-        Table table = new Table("SERVER", "HEARTBEAT", "ACCUSED BY", "VOUCHED FOR BY", "VERDICT");
+        Table table = new Table("SERVER", "HEARTBEAT", "UNREACHABLE FROM", "REACHABLE FROM", "VERDICT");
         for (ServerSuspicion server : servers) {
             table.row(
                     server.getServer(),

@@ -3,10 +3,10 @@ package io.ringkv.cli.status;
 import io.ringkv.cli.Console;
 import picocli.CommandLine.Command;
 
-/** {@code shard list}. */
+/** Implements {@code ringkv shard list}. */
 @Command(
         name = "list",
-        description = "Shards with leader, replicas and sizes.",
+        description = "List the shards with their leader, replicas and sizes.",
         footer = {"", "Example:", "  ringkv shard list"})
 public final class ShardListCommand extends InspectCommand {
     @Override

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code status}. */
+/** Implements {@code ringkv status}. */
 @Command(
         name = "status",
-        description = "The cluster on one screen. Exit code 8 when something is wrong.",
+        description = "Summarize the state of the cluster. Exit code 8 if it is not healthy.",
         footer = {
             "",
             "Examples:",
@@ -57,7 +57,7 @@ public final class StatusCommand extends InspectCommand {
     @Option(
             names = "--wait",
             paramLabel = "GOAL",
-            description = "Wait, as long as --timeout says (default 60s), until all is well: ${COMPLETION-CANDIDATES}.")
+            description = "Wait for a goal, up to --timeout (default 60s): ${COMPLETION-CANDIDATES}.")
     private @Nullable Goal goal;
 
     @Override
@@ -70,7 +70,7 @@ public final class StatusCommand extends InspectCommand {
         return goal == null ? super.run(client, console) : await(client, console);
     }
 
-    /** Asks again and again; the last answer, or the last failure, is what is shown when time is over. */
+    /** Polls until the cluster is ready. At the timeout, reports the last status or the last failure. */
     private int await(RingKvClient client, Console console) throws InterruptedException {
         long deadlineNanos = System.nanoTime() + timeout().toNanos();
         while (true) {
@@ -78,9 +78,10 @@ public final class StatusCommand extends InspectCommand {
             RingKvException failure = null;
             ClusterView view = null;
             try {
-                Duration patience = Duration.ofMillis(Math.max(1, Math.min(leftMillis, ANSWER_TIMEOUT.toMillis())));
+                Duration requestTimeout =
+                        Duration.ofMillis(Math.max(1, Math.min(leftMillis, ANSWER_TIMEOUT.toMillis())));
                 view = new ClusterView(
-                        client.blocking().status(ReadOptions.defaults().withTimeout(patience)));
+                        client.blocking().status(ReadOptions.defaults().withTimeout(requestTimeout)));
                 if (view.problems().isEmpty()) {
                     return console.quiet() && !console.json() ? 0 : inspect(view, console);
                 }
@@ -173,7 +174,7 @@ public final class StatusCommand extends InspectCommand {
         console.line("");
         if (view.servers().size() > SERVERS_LISTED && !console.verbose()) {
             console.table(ServerGroups.table(view, server -> coloredState(server, console)));
-            console.line("Of each: ringkv server list");
+            console.line("Run ringkv server list to see each server.");
         } else {
             console.table(servers(view, console));
         }
@@ -186,10 +187,10 @@ public final class StatusCommand extends InspectCommand {
     private static void printOperations(ClusterView view, Console console) {
         List<OperationStatus> operations = view.status().getOperationsList();
         if (view.status().getOperationsPaused()) {
-            console.line("Changes   " + console.yellow("paused") + "; ringkv op resume lets them go on");
+            console.line("Changes   " + console.yellow("paused") + "; run ringkv op resume to continue");
         }
         if (!operations.isEmpty()) {
-            console.line("Changes   " + operations.size() + " under way");
+            console.line("Changes   " + operations.size() + " in progress");
         }
         operations.stream()
                 .limit(OPERATIONS_SHOWN)
@@ -214,10 +215,10 @@ public final class StatusCommand extends InspectCommand {
                 + (view.managerLeader() == null ? "none" : view.managerLeader()));
         if (view.status().hasManagerLossesSurvived()) {
             int losses = view.status().getManagerLossesSurvived();
-            line.append(", survive ").append(losses).append(losses == 1 ? " more loss" : " more losses");
+            line.append(", can tolerate ").append(losses).append(losses == 1 ? " more failure" : " more failures");
         }
         if (!view.standbys().isEmpty()) {
-            line.append(", standing by: ").append(String.join(", ", view.standbys()));
+            line.append(", standbys: ").append(String.join(", ", view.standbys()));
         }
         console.line(line.toString());
         if (!view.status().getManagerChange().isEmpty()) {

@@ -26,15 +26,18 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code wait}. */
+/** Implements {@code ringkv wait}. */
 @Command(
         name = "wait",
         description = {
-            "Wait until the cluster is as wanted. Exit code 8 when time is over.",
-            "ready: nothing is wrong. replicated: each shard has all its replicas.",
-            "balanced: nothing is under way, and the manager wants to move nothing, nor waits for a silent server.",
-            "A server that is JOINING keeps the cluster from all three.",
-            "joined: the processes at --members answer, and the manager has heard them since they started."
+            "Wait until the cluster reaches a goal. Exit code 8 on timeout.",
+            "ready: ringkv status reports no problem.",
+            "replicated: every shard has a leader and all its replicas.",
+            "balanced: no operation is in progress or planned, and the manager is not waiting for "
+                    + "an unresponsive server.",
+            "None of these three is reached while a server is JOINING.",
+            "joined: the processes at --members answer, and the manager has had contact with each "
+                    + "since it started."
         },
         footer = {
             "",
@@ -66,7 +69,7 @@ public final class WaitCommand extends ClientCommand {
             names = "--for",
             required = true,
             paramLabel = "GOAL",
-            description = "What to wait for, as long as --timeout says (default 60s): ${COMPLETION-CANDIDATES}.")
+            description = "The goal to wait for, up to --timeout (default 60s): ${COMPLETION-CANDIDATES}.")
     private Goal goal = Goal.READY;
 
     @Option(
@@ -85,41 +88,41 @@ public final class WaitCommand extends ClientCommand {
         if (members.isBlank() == (goal == Goal.JOINED)) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "--members says whom to wait for with --for joined, and only with that");
+                    "--members is required with --for joined, and not allowed with any other goal");
         }
         return switch (goal) {
-            case READY -> await(client, console, (view, patience) -> first(view.problems()));
-            case REPLICATED -> await(client, console, (view, patience) -> replicated(view));
-            case BALANCED -> await(client, console, (view, patience) -> balanced(client, view, patience));
+            case READY -> await(client, console, (view, requestTimeout) -> first(view.problems()));
+            case REPLICATED -> await(client, console, (view, requestTimeout) -> replicated(view));
+            case BALANCED -> await(client, console, (view, requestTimeout) -> balanced(client, view, requestTimeout));
             case JOINED -> {
-                try (ProcessProbe doors = new ProcessProbe(HostPort.parseList(members))) {
-                    yield await(console, leftNanos -> missing(client, doors, patience(leftNanos)));
+                try (ProcessProbe probe = new ProcessProbe(HostPort.parseList(members))) {
+                    yield await(console, leftNanos -> missing(client, probe, requestTimeout(leftNanos)));
                 }
             }
         };
     }
 
-    /** Says what is missing when so much time is left; null when nothing is. */
-    private interface Look {
+    /** Returns what is still missing, or null if the goal is reached. Must not take longer than the time left. */
+    private interface Poll {
         @Nullable
         String missing(long leftNanos) throws Exception;
     }
 
-    /** Says what a cluster lacks; asks no longer than this time. */
-    private interface Judgement {
+    /** Returns what the cluster still lacks, or null. Any request that it makes uses the given timeout. */
+    private interface ClusterCondition {
         @Nullable
-        String missing(ClusterView view, Duration patience) throws Exception;
+        String missing(ClusterView view, Duration requestTimeout) throws Exception;
     }
 
-    private int await(RingKvClient client, Console console, Judgement judgement) throws Exception {
-        return await(console, leftNanos -> missing(client, judgement, patience(leftNanos)));
+    private int await(RingKvClient client, Console console, ClusterCondition condition) throws Exception {
+        return await(console, leftNanos -> missing(client, condition, requestTimeout(leftNanos)));
     }
 
-    private int await(Console console, Look look) throws Exception {
+    private int await(Console console, Poll poll) throws Exception {
         long startNanos = System.nanoTime();
         while (true) {
             long leftNanos = startNanos + timeout().toNanos() - System.nanoTime();
-            String missing = look.missing(leftNanos);
+            String missing = poll.missing(leftNanos);
             if (missing == null) {
                 long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
                 report(console, millis);
@@ -147,25 +150,25 @@ public final class WaitCommand extends ClientCommand {
         }
     }
 
-    /** What keeps it from being as wanted; null when nothing does. */
-    private static @Nullable String missing(RingKvClient client, Judgement judgement, Duration patience)
+    /** Returns why the goal is not reached, or null if it is. */
+    private static @Nullable String missing(RingKvClient client, ClusterCondition condition, Duration requestTimeout)
             throws Exception {
         try {
-            ClusterView view = view(client, patience);
+            ClusterView view = view(client, requestTimeout);
             if (!view.status().getComplete() || !view.status().getPlaced()) {
                 return first(view.problems());
             }
             String joining = joining(view);
-            return joining != null ? joining : judgement.missing(view, patience);
+            return joining != null ? joining : condition.missing(view, requestTimeout);
         } catch (RingKvException e) {
             return String.valueOf(e.getMessage());
         }
     }
 
-    private static @Nullable String missing(RingKvClient client, ProcessProbe doors, Duration patience) {
+    private static @Nullable String missing(RingKvClient client, ProcessProbe probe, Duration requestTimeout) {
         try {
-            Map<HostPort, Optional<ProcessIdentity>> found = doors.identify(patience.toMillis());
-            ClusterView view = view(client, patience);
+            Map<HostPort, Optional<ProcessIdentity>> found = probe.identify(requestTimeout.toMillis());
+            ClusterView view = view(client, requestTimeout);
             return found.entrySet().stream()
                     .map(member -> JoinCheck.missing(member.getKey().toString(), member.getValue(), view))
                     .filter(Objects::nonNull)
@@ -180,16 +183,16 @@ public final class WaitCommand extends ClientCommand {
         return problems.isEmpty() ? null : problems.get(0);
     }
 
-    private static Duration patience(long leftNanos) {
+    private static Duration requestTimeout(long leftNanos) {
         return Duration.ofNanos(
                 Math.max(Duration.ofMillis(1).toNanos(), Math.min(leftNanos, ANSWER_TIMEOUT.toNanos())));
     }
 
-    private static ClusterView view(RingKvClient client, Duration patience) {
-        return new ClusterView(client.blocking().status(ReadOptions.defaults().withTimeout(patience)));
+    private static ClusterView view(RingKvClient client, Duration requestTimeout) {
+        return new ClusterView(client.blocking().status(ReadOptions.defaults().withTimeout(requestTimeout)));
     }
 
-    /** The manager wants nothing of a server yet that it has not heard; that does not mean that it will not. */
+    /** The manager plans nothing for a server before its first heartbeat, so an empty plan proves nothing yet. */
     private static @Nullable String joining(ClusterView view) {
         return view.servers().stream()
                 .filter(server -> server.getServer().getState() == ServerState.SERVER_STATE_JOINING)
@@ -210,19 +213,20 @@ public final class WaitCommand extends ClientCommand {
                         + view.status().getReplicationFactor() + " healthy replicas";
     }
 
-    private static @Nullable String balanced(RingKvClient client, ClusterView view, Duration patience)
+    private static @Nullable String balanced(RingKvClient client, ClusterView view, Duration requestTimeout)
             throws Exception {
-        int underWay = view.status().getOperationsCount();
-        if (underWay > 0) {
-            return underWay + (underWay == 1 ? " operation is" : " operations are") + " under way";
+        int inProgress = view.status().getOperationsCount();
+        if (inProgress > 0) {
+            return inProgress + (inProgress == 1 ? " operation is" : " operations are") + " in progress";
         }
         Question question = Question.newBuilder()
                 .setPlan(PlanQuestion.newBuilder().setNothing(PlanNothing.getDefaultInstance()))
                 .build();
         try {
-            ClusterPlan plan = client.admin().ask(question, patience).get().getPlan();
+            ClusterPlan plan =
+                    client.admin().ask(question, requestTimeout).get().getPlan();
             if (plan.getStepsTotal() > 0) {
-                return "the manager wants to do " + plan.getStepsTotal() + " more operations, first: "
+                return "the manager plans " + plan.getStepsTotal() + " more operations, first: "
                         + plan.getSteps(0).getReason();
             }
             return plan.getProvisional().isEmpty() ? null : plan.getProvisional();

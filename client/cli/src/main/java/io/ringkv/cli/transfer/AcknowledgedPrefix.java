@@ -3,11 +3,11 @@ package io.ringkv.cli.transfer;
 import java.util.TreeMap;
 
 /**
- * Finds out how far from the beginning everything is acknowledged, while acknowledgements come in any order. Not safe for
- * several threads at once: callers hold a lock.
+ * Tracks the longest prefix of the input that is fully acknowledged, while acknowledgements arrive in any order. Not
+ * thread-safe: callers hold a lock.
  */
 final class AcknowledgedPrefix {
-    /** What a record takes beside its key and value. */
+    /** Estimated memory overhead of a record, in addition to its key and value. */
     private static final int OBJECT_BYTES = 200;
 
     private final TreeMap<Long, TransferRecord> beyond = new TreeMap<>();
@@ -35,7 +35,7 @@ final class AcknowledgedPrefix {
         return beyond.size();
     }
 
-    /** Memory that these take, about. */
+    /** Approximate memory used by the records after a gap. */
     long beyondBytes() {
         return beyondBytes;
     }

@@ -9,8 +9,8 @@ import java.security.NoSuchAlgorithmException;
  * Count and digest of a set of keys and values, independent of their order.
  *
  * <p>The digest is the sum, modulo 2^128, of the first 16 bytes of SHA-256 over (length of the key as 4 bytes, key,
- * value) of each record. Two sets with the same digest are the same, but for a chance of about 2^-128 by accident; it is
- * no protection against somebody who builds a collision on purpose. Used by one thread.
+ * value) of each record. The chance of an accidental collision is about 2^-128; the digest does not protect against
+ * deliberate collisions. Used by one thread.
  */
 final class DataDigest {
     private final MessageDigest sha256;

@@ -3,6 +3,7 @@ package io.ringkv.cli.transfer;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.TextArgument;
+import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.RingKvClient;
@@ -27,13 +28,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code export [FILE]}. */
+/** Implements {@code ringkv export [FILE]}. */
 @Command(
         name = "export",
         description = {
-            "Write all keys and values in key order, as JSON lines or TSV that 'ringkv import' reads.",
-            "Prints the number of records and their order-independent digest: on standard error when the data goes to"
-                    + " standard output. Keys that change meanwhile may appear in either state."
+            "Export all keys and values in key order, as JSON lines or TSV that 'ringkv import' can read.",
+            "Prints the number of records and an order-independent digest (to standard error if the"
+                    + " data goes to standard output). The export is not a snapshot: a key that changes "
+                    + "meanwhile may appear with its old or new value."
         },
         footer = {
             "",
@@ -51,16 +53,19 @@ public final class ExportCommand extends ClientCommand {
             index = "0",
             arity = "0..1",
             paramLabel = "FILE",
-            description = "Where to; default, or -: standard output.")
+            description = "The output file, or - for standard output (the default).")
     private String target = STANDARD_OUTPUT;
 
-    @Option(names = "--format", description = "${COMPLETION-CANDIDATES}. Default: by the name's ending, else jsonl.")
+    @Option(
+            names = "--format",
+            description = "File format: ${COMPLETION-CANDIDATES}. Default: tsv for a name that ends in .tsv, "
+                    + "otherwise jsonl.")
     private @Nullable TransferFormat format;
 
-    @Option(names = "--prefix", paramLabel = "PREFIX", description = "Only keys that begin with this.")
+    @Option(names = "--prefix", paramLabel = "PREFIX", description = "Export only keys with this prefix.")
     private String prefix = "";
 
-    @Option(names = "--digest-only", description = "Read everything and write nothing but the summary.")
+    @Option(names = "--digest-only", description = "Read all records, but print only their number and digest.")
     private boolean digestOnly;
 
     @Override
@@ -76,8 +81,8 @@ public final class ExportCommand extends ClientCommand {
     @Override
     protected int run(RingKvClient client, Console console) throws IOException {
         Path file = target.equals(STANDARD_OUTPUT) ? null : Path.of(target);
-        ProgressBar bar =
-                new ProgressBar("export", 0, context().errTerminal(), System.nanoTime(), text -> console.draw(text));
+        ProgressLine bar =
+                new ProgressLine("export", 0, context().errTerminal(), System.nanoTime(), text -> console.draw(text));
         DataDigest digest;
         if (digestOnly) {
             digest = export(client, OutputStream.nullOutputStream(), lines(null), bar);
@@ -92,27 +97,27 @@ public final class ExportCommand extends ClientCommand {
     }
 
     /** A regular file appears under its name only when it is complete. */
-    private DataDigest exportToFile(RingKvClient client, Path target, ProgressBar bar) throws IOException {
+    private DataDigest exportToFile(RingKvClient client, Path target, ProgressLine bar) throws IOException {
         try {
             if (Files.exists(target) && !Files.isRegularFile(target)) {
                 // A pipe or a device is written to, never replaced.
                 return export(client, target, lines(target), bar);
             }
             Path file = withoutLinks(target);
-            // Another export to the same file may be under way.
+            // Another export to the same file may be running.
             long process = ProcessHandle.current().pid();
             Path partial = file.resolveSibling(file.getFileName() + "." + process + ".partial");
             try {
                 DataDigest digest = export(client, partial, lines(target), bar);
                 try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
-                    // The file before is gone after this; the new one must not be lost with the power.
+                    // The rename destroys the old file, so the new one must be fsynced first to survive a power cut.
                     written.force(true);
                 }
                 Files.move(partial, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
                 return digest;
             } finally {
-                // What a failed one leaves would fill the disk in the end: the next has another name.
-                boolean unusedAsItIsGoneWhenAllWentWell = partial.toFile().delete();
+                // Every export uses a new name, so the leftovers of failed ones would eventually fill the disk.
+                boolean unused = partial.toFile().delete();
             }
         } catch (FileSystemException e) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The file " + target + " cannot be written", e);
@@ -121,7 +126,7 @@ public final class ExportCommand extends ClientCommand {
         }
     }
 
-    /** What a symbolic link leads to, there or not: the link itself stays. */
+    /** Follows symbolic links to their target, which need not exist, so that the link itself is preserved. */
     private static Path withoutLinks(Path target) throws IOException {
         Path file = target;
         for (int links = 0; Files.isSymbolicLink(file); links++) {
@@ -133,7 +138,7 @@ public final class ExportCommand extends ClientCommand {
         return file;
     }
 
-    private DataDigest export(RingKvClient client, Path file, TransferFormat lines, ProgressBar bar)
+    private DataDigest export(RingKvClient client, Path file, TransferFormat lines, ProgressLine bar)
             throws IOException {
         try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file), BUFFER_BYTES)) {
             return export(client, out, lines, bar);
@@ -146,7 +151,7 @@ public final class ExportCommand extends ClientCommand {
                 : TransferFormat.ofFileName(file == null ? "" : String.valueOf(file.getFileName()));
     }
 
-    private DataDigest export(RingKvClient client, OutputStream out, TransferFormat lines, ProgressBar bar)
+    private DataDigest export(RingKvClient client, OutputStream out, TransferFormat lines, ProgressLine bar)
             throws IOException {
         ScanRequest request = ScanRequest.prefix(TextArgument.bytes(prefix)).withTimeout(timeout());
         DataDigest digest = new DataDigest();
@@ -159,7 +164,7 @@ public final class ExportCommand extends ClientCommand {
                 if (!digestOnly) {
                     byte[] line = lines.line(record);
                     if (digest.count() == 1 && LineReader.beginsWithMark(line, line.length)) {
-                        out.write('\n'); // an import ignores empty lines, and the mark in the first one
+                        out.write('\n'); // import skips empty lines, but strips a byte order mark from line 1
                     }
                     out.write(line);
                     out.write('\n');

@@ -3,6 +3,7 @@ package io.ringkv.cli.transfer;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.OutputFailure;
+import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
@@ -20,16 +21,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code import FILE}. */
+/** Implements {@code ringkv import FILE}. */
 @Command(
         name = "import",
         description = {
-            "Put every record of a file or of standard input (-).",
-            "JSON lines: {\"key\": \"k\", \"value\": \"v\"}, other bytes as base64 with \"keyEncoding\" or \"encoding\".",
+            "Import all records of a file or of standard input (-).",
+            "JSON lines: {\"key\": \"k\", \"value\": \"v\"}; binary data is base64, marked by "
+                    + "\"keyEncoding\" or \"encoding\".",
             "TSV: key, tab, value, with \\t \\n \\r \\\\ escaped.",
-            "An import of a file that was cut off goes on where it stopped when it is started again; for standard input"
-                    + " name a progress file. Prints the number of records and an order-independent digest that"
-                    + " 'ringkv export' of the same data prints too (as long as no key comes twice)."
+            "An interrupted import of a file resumes where it stopped when you run it again; for "
+                    + "standard input, this needs --progress-file. Prints the number of records and an "
+                    + "order-independent digest. If no key occurs twice, 'ringkv export' prints the same "
+                    + "digest for the same data."
         },
         footer = {
             "",
@@ -40,10 +43,13 @@ import picocli.CommandLine.Parameters;
 public final class ImportCommand extends ClientCommand {
     private static final int MOST_PARALLEL = 8192;
 
-    @Parameters(index = "0", paramLabel = "FILE", description = "The input; - is standard input.")
+    @Parameters(index = "0", paramLabel = "FILE", description = "The input file, or - for standard input.")
     private String file = "-";
 
-    @Option(names = "--format", description = "${COMPLETION-CANDIDATES}. Default: by the name's ending, else jsonl.")
+    @Option(
+            names = "--format",
+            description = "File format: ${COMPLETION-CANDIDATES}. Default: tsv for a name that ends in .tsv, "
+                    + "otherwise jsonl.")
     private @Nullable TransferFormat format;
 
     @Option(
@@ -56,9 +62,9 @@ public final class ImportCommand extends ClientCommand {
     @Option(
             names = "--progress-file",
             paramLabel = "FILE",
-            description = "Where to keep how far the import has come. Default: FILE.progress beside the input; none for"
-                    + " standard input, pipes and devices. It counts for the same input into the same cluster, and is"
-                    + " deleted when the import is complete.")
+            description = "The file that records the progress of the import. Default: FILE.progress next to the "
+                    + "input; none for standard input, pipes and devices. It is valid only for the same input"
+                    + " and cluster, and is deleted when the import completes.")
     private @Nullable Path progressFile;
 
     @Override
@@ -75,11 +81,11 @@ public final class ImportCommand extends ClientCommand {
     protected int run(RingKvClient client, Console console) throws IOException, InterruptedException {
         if (parallel < 1 || parallel > MOST_PARALLEL) {
             throw new RingKvException(
-                    ErrorCode.INVALID_ARGUMENT, "--parallel " + parallel + " is out of bounds: 1 to " + MOST_PARALLEL);
+                    ErrorCode.INVALID_ARGUMENT, "--parallel " + parallel + " is out of range: 1 to " + MOST_PARALLEL);
         }
         ProgressFile progress = new ProgressFile(
                 progressPath(), () -> client.blocking().shardMap().cluster(), console::warn, System::nanoTime);
-        ProgressBar bar = new ProgressBar(
+        ProgressLine bar = new ProgressLine(
                 "import", inputBytes(), context().errTerminal(), System.nanoTime(), text -> console.draw(text));
         ImportRun.Summary summary;
         try (LineReader lines = new LineReader(open())) {
@@ -106,8 +112,8 @@ public final class ImportCommand extends ClientCommand {
         }
         console.warn(String.valueOf(failure.getMessage()));
         console.warn("The first " + summary.records() + " records of the input are acknowledged, and "
-                + summary.beyond() + " after them. Run the same import again to complete it"
-                + (progress.kept() ? "; it goes on where it stopped." : "."));
+                + summary.beyond() + " later ones. Run the same import again to complete it"
+                + (progress.kept() ? "; it resumes where it stopped." : "."));
         return exitCode(failure);
     }
 
@@ -134,7 +140,7 @@ public final class ImportCommand extends ClientCommand {
                 : ExitCode.FAILURE.value();
     }
 
-    /** What comes through a pipe cannot be read again, so there is nothing to go on with. */
+    /** Returns null by default for input such as a pipe, which cannot be read again and so cannot be resumed. */
     private @Nullable Path progressPath() throws IOException {
         if (progressFile != null) {
             return progressFile;
@@ -157,7 +163,7 @@ public final class ImportCommand extends ClientCommand {
             return context().in();
         }
         try {
-            // Without a buffer, which a LineReader has: Java's would ask a pipe for its position, and fail.
+            // Unbuffered: LineReader has a buffer, and Java's would ask a pipe for its position and fail.
             return Files.newInputStream(Path.of(file));
         } catch (IOException e) {
             throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The input " + file + " cannot be read", e);

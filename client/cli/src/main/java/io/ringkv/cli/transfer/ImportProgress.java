@@ -16,8 +16,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the progress file of an import says: how many records from the beginning of the input a cluster has acknowledged,
- * and the digest of just these, so that a resumed import notices when the input or the cluster is another one.
+ * The content of an import's progress file: how many records from the start of the input a cluster has acknowledged,
+ * and their digest. A resumed import uses it to detect a different input or cluster.
  *
  * <p>Text of four lines: {@code ringkv-import 2}, the cluster, the count, the digest. Replaced as a whole.
  *
@@ -29,7 +29,7 @@ record ImportProgress(ClusterId cluster, long records, String digest) {
     private static final String HEADER = "ringkv-import 2";
     private static final int LINES = 4;
 
-    /** What the file says; empty when there is no file. */
+    /** Reads the file; empty if it does not exist. */
     static Optional<ImportProgress> load(Path file) {
         try {
             List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8);
@@ -57,8 +57,8 @@ record ImportProgress(ClusterId cluster, long records, String digest) {
 
     private static RingKvException unusable(Path file, @Nullable Throwable cause) {
         RingKvException.Builder failure = RingKvException.builder(ErrorCode.INPUT_MALFORMED)
-                .sentence("The progress file " + file + " cannot be read as one")
-                .advice("Delete it to import from the beginning: records that are there already are set again");
+                .sentence("The progress file " + file + " is unreadable or damaged")
+                .advice("Delete it to import from the beginning; records that were already imported are written again");
         if (cause != null) {
             failure.cause(cause);
         }

@@ -1,5 +1,6 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.RingKvClient;
@@ -27,10 +28,10 @@ import org.jspecify.annotations.Nullable;
  * object's lock.
  */
 final class ImportRun {
-    /** Keys and values in flight. Far below what a client takes, so that no record fails only because others are large. */
+    /** Limit on keys and values in flight. Well below the client's queue limit, so large records cannot fill it. */
     static final long MOST_BYTES_IN_FLIGHT = 16 << 20;
 
-    /** Acknowledged records that are kept because one before them is not yet: one put may wait while others go on. */
+    /** Limit on acknowledged records that are kept in memory because an earlier put is still pending. */
     static final long MOST_BYTES_BEYOND = 64 << 20;
 
     private final RingKvClient client;
@@ -38,7 +39,7 @@ final class ImportRun {
     private final int parallelism;
     private final TransferFormat format;
     private final ProgressFile progress;
-    private final ProgressBar bar;
+    private final ProgressLine bar;
     private final LongSupplier nanos;
 
     private final AcknowledgedPrefix acknowledged = new AcknowledgedPrefix();
@@ -52,7 +53,7 @@ final class ImportRun {
             int parallelism,
             TransferFormat format,
             ProgressFile progress,
-            ProgressBar bar,
+            ProgressLine bar,
             LongSupplier nanos) {
         this.client = client;
         this.writeOptions = writeOptions;
@@ -128,9 +129,9 @@ final class ImportRun {
 
     private static RingKvException otherInput(ImportProgress before, long read) {
         return RingKvException.builder(ErrorCode.INPUT_MALFORMED)
-                .sentence("The progress file is of another input: it speaks of " + before.records()
-                        + " records, and the first " + read + " of this input differ")
-                .advice("Give the same input, or delete the progress file to import from the beginning")
+                .sentence("The progress file belongs to a different input: it covers " + before.records()
+                        + " records, and the first " + read + " of this input do not match")
+                .advice("Use the same input, or delete the progress file to import from the beginning")
                 .build();
     }
 
@@ -195,7 +196,7 @@ final class ImportRun {
         } catch (RuntimeException refused) {
             answer = CompletableFuture.failedFuture(refused);
         }
-        CompletableFuture<PutResult> unusedAsCompletedTellsAll =
+        CompletableFuture<PutResult> unused =
                 answer.whenComplete((result, thrown) -> completed(number, lineNumber, record, thrown));
     }
 
@@ -222,7 +223,7 @@ final class ImportRun {
         notifyAll();
     }
 
-    /** The first failure is told, unless a later one has an unknown outcome: then "not applied" would be wrong. */
+    /** Keeps the first failure, unless a later one has an unknown outcome: "not applied" would then be wrong. */
     private synchronized void fail(Throwable thrown) {
         if (failure == null || (outcomeUnknown(thrown) && !outcomeUnknown(failure))) {
             failure = thrown;

@@ -7,8 +7,8 @@ import java.io.InputStream;
 import java.util.Arrays;
 
 /**
- * Reads lines as bytes, with a bound on their length. A last line without line end counts; the mark that some programs put
- * before UTF-8 text does not. Used by one thread.
+ * Reads lines of bounded length as bytes. The last line needs no line ending, and a UTF-8 byte order mark at the start
+ * of the input is dropped. Used by one thread.
  */
 final class LineReader implements AutoCloseable {
     /** The largest value as base64 or with every byte escaped, and room for the key. */
@@ -29,7 +29,7 @@ final class LineReader implements AutoCloseable {
         this.in = in;
     }
 
-    /** Whether the first line of an input would lose its beginning. */
+    /** Whether the line starts with a byte order mark, which is dropped from the first line of an input. */
     static boolean beginsWithMark(byte[] line, int length) {
         int mark = BYTE_ORDER_MARK.length;
         return length >= mark && Arrays.equals(line, 0, mark, BYTE_ORDER_MARK, 0, mark);

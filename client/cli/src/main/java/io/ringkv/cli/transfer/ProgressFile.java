@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps how far an import has come, now and then while it runs and at its end. An import does not fail because this file
- * cannot be written: that is said once. Used by one thread.
+ * Saves the progress of an import, periodically and when the import fails. If the file cannot be written, the import
+ * continues after a single warning. Used by one thread.
  */
 final class ProgressFile {
     private static final long SAVE_NANOS = 500_000_000L;
@@ -28,11 +28,11 @@ final class ProgressFile {
     private boolean unwritable;
 
     /**
-     * Reads and writes nothing yet.
+     * Creates the object without touching the file.
      *
-     * @param path null to keep nothing
-     * @param cluster where the records go; asked only when there is something to compare or to save
-     * @param warn takes a sentence for the person
+     * @param path the file, or null to save no progress
+     * @param cluster supplies the target cluster; called only when there is something to compare or save
+     * @param warn receives warnings for the user
      */
     ProgressFile(@Nullable Path path, Supplier<ClusterId> cluster, Consumer<String> warn, LongSupplier nanos) {
         this.path = path;
@@ -54,7 +54,7 @@ final class ProgressFile {
         Optional<ImportProgress> before = ImportProgress.load(path);
         if (before.isPresent()) {
             checkCluster(path, before.get().cluster(), cluster.get());
-            // What is only skipped is nothing new: until more is acknowledged, the file stays as it is.
+            // Skipped records are no new progress: the file stays unchanged until more records are acknowledged.
             savedRecords = before.get().records();
         }
         return before;
@@ -63,9 +63,10 @@ final class ProgressFile {
     private static void checkCluster(Path file, ClusterId former, ClusterId present) {
         if (!former.equals(present)) {
             throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)
-                    .sentence("The progress file " + file + " is of an import into another cluster: " + former
+                    .sentence("The progress file " + file + " belongs to an import into another cluster: " + former
                             + ", and this one is " + present)
-                    .advice("Delete it to import everything into this cluster, or choose another with --progress-file")
+                    .advice("Delete it to import everything into this cluster, or choose another file with "
+                            + "--progress-file")
                     .build();
         }
     }
@@ -75,7 +76,7 @@ final class ProgressFile {
         return path != null && !unwritable && nanos.getAsLong() - savedNanos > SAVE_NANOS;
     }
 
-    /** Keeps this, if it is more than what the file says. */
+    /** Saves the progress if it is greater than that in the file. */
     void save(long records, String digest) {
         savedNanos = nanos.getAsLong();
         if (path == null || unwritable || records <= savedRecords) {
@@ -87,16 +88,16 @@ final class ProgressFile {
         } catch (IOException e) {
             unwritable = true;
             warn.accept("The progress file " + path + " cannot be written (" + e
-                    + "): if this import is cut off, it begins anew.");
+                    + "): if this import is interrupted, it restarts from the beginning.");
         }
     }
 
-    /** Whether the same import would go on where this one stopped. */
+    /** Whether running the import again would resume it. */
     boolean kept() {
         return path != null && !unwritable;
     }
 
-    /** The import is complete. */
+    /** Deletes the file after a complete import. */
     void delete() {
         if (path == null) {
             return;
@@ -105,7 +106,7 @@ final class ProgressFile {
             Files.deleteIfExists(path);
         } catch (IOException e) {
             warn.accept("The progress file " + path + " cannot be deleted (" + e
-                    + "). Delete it before you import the same input again: its records would be skipped.");
+                    + "). Delete it before you import the same input again, or its records would be skipped.");
         }
     }
 }

@@ -21,7 +21,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** How a record looks as a line, without the line end. Both forms hold any bytes. Threading: stateless. */
+/** The line formats of import and export. Both can represent arbitrary bytes. Threading: stateless. */
 enum TransferFormat {
     /**
      * {@code {"key": "k", "value": "v"}}: text as text, other bytes as base64 with {@code "keyEncoding": "base64"} for
@@ -41,16 +41,16 @@ enum TransferFormat {
             Map<String, String> fields = new LinkedHashMap<>();
             try (JsonParser parser = JSON.createParser(line, 0, length)) {
                 if (parser.nextToken() != JsonToken.START_OBJECT) {
-                    throw malformed("is no JSON object");
+                    throw malformed("is not a JSON object");
                 }
                 while (parser.nextToken() == JsonToken.FIELD_NAME) {
                     readField(parser, fields);
                 }
                 if (parser.nextToken() != null) {
-                    throw malformed("has something after the JSON object");
+                    throw malformed("has trailing content after the JSON object");
                 }
             } catch (IOException e) {
-                throw malformed("is no valid JSON: " + firstLine(e.getMessage()));
+                throw malformed("is not valid JSON: " + firstLine(e.getMessage()));
             }
             return new TransferRecord(field(fields, "key", "keyEncoding"), field(fields, "value", "encoding"));
         }
@@ -95,7 +95,7 @@ enum TransferFormat {
      */
     abstract TransferRecord parse(byte[] line, int length);
 
-    /** By the ending of a file name; JSON lines when it tells nothing. */
+    /** Chooses the format by the file name's extension; the default is JSON lines. */
     static TransferFormat ofFileName(String name) {
         return name.toLowerCase(Locale.ROOT).endsWith(".tsv") ? TSV : JSONL;
     }
@@ -111,7 +111,7 @@ enum TransferFormat {
         if (token == JsonToken.VALUE_STRING) {
             fields.put(name, parser.getText());
         } else if (name.equals("key") || name.equals("value")) {
-            throw malformed("has a \"" + name + "\" that is no string");
+            throw malformed("has a \"" + name + "\" that is not a string");
         } else {
             parser.skipChildren();
         }
@@ -132,11 +132,11 @@ enum TransferFormat {
         try {
             return Bytes.wrap(Base64.getDecoder().decode(text));
         } catch (IllegalArgumentException e) {
-            throw malformed("has a \"" + name + "\" that is no base64");
+            throw malformed("has a \"" + name + "\" that is not valid base64");
         }
     }
 
-    /** Half of a surrogate pair is no text, and would become a question mark. */
+    /** Rejects a lone surrogate, which Java would otherwise encode as a question mark. */
     private static Bytes utf8(String name, String text) {
         try {
             ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
@@ -144,7 +144,7 @@ enum TransferFormat {
             encoded.get(bytes);
             return Bytes.wrap(bytes);
         } catch (CharacterCodingException e) {
-            throw malformed("has a \"" + name + "\" that is no text: half of a surrogate pair stands alone");
+            throw malformed("has a \"" + name + "\" that is not valid Unicode: it contains a lone surrogate");
         }
     }
 

@@ -3,7 +3,7 @@ package io.ringkv.cli.transfer;
 import io.ringkv.client.Bytes;
 
 /**
- * One key with its value, on its way in or out.
+ * One key and its value in an import or export.
  *
  * @param key the key
  * @param value the value

@@ -1,2 +1,2 @@
-/** Moving whole data sets in and out: JSON lines and tab-separated values, with digests that can be compared. */
+/** Bulk import and export as JSON lines or tab-separated values, with digests for comparing data sets. */
 package io.ringkv.cli.transfer;

@@ -46,7 +46,7 @@ final class AdminCommandsTest {
     }
 
     @Test
-    void saysWhatHappenedAndWhatToKnow() {
+    void printsTheResultAndNotices() {
         client.changeReply = ChangeReply.newBuilder()
                 .setChanged(true)
                 .setRingEpoch(9)
@@ -56,7 +56,7 @@ final class AdminCommandsTest {
         CommandRun run = CommandRun.of(client, "cluster", "set", "replication-factor", "4");
 
         assertThat(run.exitCode()).isZero();
-        assertThat(run.out()).isEqualTo("replication-factor is 4 now.\n");
+        assertThat(run.out()).isEqualTo("replication-factor is now 4.\n");
         assertThat(run.err()).isEqualTo("An even number gains nothing.\n");
         assertThat(CommandRun.of(client, "server", "drain", "s4", "-o", "jsonl").out())
                 .isEqualTo("{\"schema\":\"v1\",\"changed\":true,\"ringEpoch\":9,"
@@ -78,22 +78,22 @@ final class AdminCommandsTest {
     void aChangeIsTriedAsLongAsTheCallerSays() {
         client.status = status(ServerState.SERVER_STATE_DRAINING, 1, 2);
 
-        assertThat(patience("server", "drain", "s4")).isEqualTo(Duration.ofSeconds(5));
-        assertThat(patience("server", "drain", "s4", "--timeout", "12s")).isEqualTo(Duration.ofSeconds(12));
-        assertThat(patience("server", "drain", "s4", "--timeout", "3s", "--timeout", "12s"))
+        assertThat(changeTimeout("server", "drain", "s4")).isEqualTo(Duration.ofSeconds(5));
+        assertThat(changeTimeout("server", "drain", "s4", "--timeout", "12s")).isEqualTo(Duration.ofSeconds(12));
+        assertThat(changeTimeout("server", "drain", "s4", "--timeout", "3s", "--timeout", "12s"))
                 .as("the last of two counts")
                 .isEqualTo(Duration.ofSeconds(12));
-        assertThat(patience("server", "drain", "s4", "--wait")).isEqualTo(Duration.ofSeconds(30));
-        assertThat(patience("server", "drain", "s4", "--wait", "--timeout", "12s"))
+        assertThat(changeTimeout("server", "drain", "s4", "--wait")).isEqualTo(Duration.ofSeconds(30));
+        assertThat(changeTimeout("server", "drain", "s4", "--wait", "--timeout", "12s"))
                 .isEqualTo(Duration.ofSeconds(12));
-        assertThat(patience("server", "remove", "s4", "--timeout", "1m")).isEqualTo(Duration.ofMinutes(1));
+        assertThat(changeTimeout("server", "remove", "s4", "--timeout", "1m")).isEqualTo(Duration.ofMinutes(1));
     }
 
     @Test
     void waitsUntilAServerIsEmpty() {
         client.status = status(ServerState.SERVER_STATE_DRAINING, 1, 2);
         assertThat(CommandRun.of(client, "server", "drain", "s4", "--wait").out())
-                .isEqualTo("Server s4 is being emptied.\n");
+                .isEqualTo("Server s4 is being drained.\n");
 
         client.status = status(ServerState.SERVER_STATE_DRAINING, 4, 2);
         CommandRun tooLong = CommandRun.of(client, "server", "drain", "s4", "--wait", "--timeout", "10ms");
@@ -125,9 +125,9 @@ final class AdminCommandsTest {
                 .isEqualTo(2);
     }
 
-    private Duration patience(String... words) {
+    private Duration changeTimeout(String... words) {
         asked(words);
-        return client.patience;
+        return client.changeTimeout;
     }
 
     private ChangeRequest asked(String... words) {

@@ -35,12 +35,12 @@ class ManagerChangesTest {
     }
 
     @Test
-    void failsWhenTheChangeHasEndedInVain() {
+    void failsWhenTheChangeWasAborted() {
         assertThatThrownBy(() -> ManagerChanges.progress(CALM, "m4", true))
                 .isInstanceOfSatisfying(
                         RingKvException.class,
                         failure -> assertThat(failure.code()).isEqualTo(ErrorCode.UNHEALTHY))
-                .hasMessageContaining("given up");
+                .hasMessageContaining("aborted");
     }
 
     private static ManagerStatus manager(long id, String label, boolean isStandby) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class CallerTest {
     private static final int MOST_ASKED = 3;
 
-    /** The fear: the call itself throws, the caller is gone, and whoever waits for its end waits for ever. */
+    /** If the call itself throws, the caller must still finish, or the benchmark would wait for it indefinitely. */
     @ParameterizedTest
     @EnumSource
     void countsWhatTheClientRefusesAtOnce(CallerStyle style) {

@@ -14,7 +14,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** The fear: what follows a command that failed destroys what it was to save, and the script ends well. */
+/** A command after a failed one could destroy the data that the failed one should have saved. */
 final class CommandScriptTest {
     private final List<Integer> ended = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();

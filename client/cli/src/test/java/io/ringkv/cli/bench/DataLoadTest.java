@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 final class DataLoadTest {
     private static final long CLIENT_TAKES_BYTES = 64 << 20;
 
-    /** The fear: the keys of a bench with large values are never loaded, because the client refuses so many at a time. */
+    /** With large values, too many puts in flight would overflow the client's queue and the load would fail. */
     @Test
     void sendsFewLargeValuesAtATime() {
         for (int valueBytes : new int[] {0, 1_000, 200_000, 1 << 20}) {

@@ -41,7 +41,7 @@ final class DoctorCommandTest {
     }
 
     @Test
-    void saysWhatComesOfItAndWhatHelps() {
+    void reportsImpactAndAdvice() {
         client.status = with(status -> status.getShardsBuilder(3).setLeader(0).setHealthyReplicas(1));
 
         CommandRun run = CommandRun.of(client, "doctor");
@@ -104,71 +104,71 @@ final class DoctorCommandTest {
                 .contains("Start s10 (ringkv server, or scripts/cluster start ID)");
     }
 
-    static List<Arguments> ills() {
+    static List<Arguments> problems() {
         return List.of(
-                ill("managers", DoctorFinding.Severity.FAILURE, status -> status.setComplete(false)),
-                ill(
+                problem("managers", DoctorFinding.Severity.FAILURE, status -> status.setComplete(false)),
+                problem(
                         "managers",
                         DoctorFinding.Severity.WARNING,
                         status ->
                                 status.addManagersBuilder().getManagerBuilder().setLabel("m2")),
-                ill(
+                problem(
                         "replication",
                         DoctorFinding.Severity.WARNING,
                         status -> status.getShardsBuilder(0).setHealthyReplicas(2)),
-                ill(
+                problem(
                         "replica failures",
                         DoctorFinding.Severity.WARNING,
                         status ->
                                 status.getShardsBuilder(0).getReplicasBuilder(1).setFailure("closed by itself")),
-                ill(
+                problem(
                         "servers",
                         DoctorFinding.Severity.FAILURE,
                         status ->
                                 status.getServersBuilder(1).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN)),
-                ill(
+                problem(
                         "servers",
                         DoctorFinding.Severity.WARNING,
                         status -> status.getServersBuilder(1).setHeartbeatAgeMillis(6_000)),
-                ill(
+                problem(
                         "disks",
                         DoctorFinding.Severity.WARNING,
                         status ->
                                 status.getServersBuilder(0).setDiskFreeBytes(19).setDiskTotalBytes(100)),
-                ill(
+                problem(
                         "disks",
                         DoctorFinding.Severity.FAILURE,
                         status -> status.getServersBuilder(0)
                                 .setReadOnly(true)
                                 .setDiskFreeBytes(9)
                                 .setDiskTotalBytes(100)),
-                ill(
+                problem(
                         "disk trend",
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setDiskFullInSeconds(90_000)),
-                ill(
+                problem(
                         "clocks",
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setClockAheadMillis(-1_500)),
-                ill(
+                problem(
                         "memory",
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setHeapMaxBytes(100).setHeapLiveBytes(81)),
-                ill("versions", DoctorFinding.Severity.WARNING, status -> {
+                problem("versions", DoctorFinding.Severity.WARNING, status -> {
                     status.getServersBuilder(0).setVersion("1.0");
                     status.getServersBuilder(1).setVersion("1.1");
                 }),
-                ill("operations", DoctorFinding.Severity.WARNING, status -> status.setOperationsPaused(true)),
-                ill(
+                problem("operations", DoctorFinding.Severity.WARNING, status -> status.setOperationsPaused(true)),
+                problem(
                         "operations",
                         DoctorFinding.Severity.WARNING,
                         status -> status.addOperations(OperationStatus.newBuilder()
                                 .setNumber(7)
                                 .setAttempt(2)
                                 .setStatus("RUNNING"))),
-                ill("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(2)),
-                ill("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(1)),
-                ill(
+                problem("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(2)),
+                problem("replication factor", DoctorFinding.Severity.WARNING, status -> status.setReplicationFactor(1)),
+                problem(
                         "balance",
                         DoctorFinding.Severity.WARNING,
                         status -> status.getServersBuilder(0).setReplicas(9)));
@@ -178,28 +178,28 @@ final class DoctorCommandTest {
         return status.getServersBuilder(0).getVitalsBuilder();
     }
 
-    private static Arguments ill(
+    private static Arguments problem(
             String check, DoctorFinding.Severity severity, Consumer<ClusterStatus.Builder> change) {
         return Arguments.of(check, severity, with(change));
     }
 
     @ParameterizedTest
-    @MethodSource("ills")
-    void findsEachIll(String check, DoctorFinding.Severity severity, ClusterStatus status) {
+    @MethodSource("problems")
+    void findsEachProblem(String check, DoctorFinding.Severity severity, ClusterStatus status) {
         List<DoctorFinding> found = ClusterChecks.of(new ClusterView(status), List.of(), Map.of());
 
         assertThat(found)
-                .filteredOn(complaint -> complaint.check().equals(check))
+                .filteredOn(finding -> finding.check().equals(check))
                 .singleElement()
-                .satisfies(complaint -> {
-                    assertThat(complaint.severity()).isEqualTo(severity);
-                    assertThat(complaint.evidence()).isNotEmpty();
-                    assertThat(complaint.impact()).isNotEmpty();
-                    assertThat(complaint.help()).as("a command").containsPattern("ringkv [a-z]+|chronyc");
+                .satisfies(finding -> {
+                    assertThat(finding.severity()).isEqualTo(severity);
+                    assertThat(finding.evidence()).isNotEmpty();
+                    assertThat(finding.impact()).isNotEmpty();
+                    assertThat(finding.help()).as("a command").containsPattern("ringkv [a-z]+|chronyc");
                 });
     }
 
-    /** The fear: a manager of another version does not understand the log of the others. */
+    /** A manager of another version may not be able to read the log of the others. */
     @Test
     void seesAManagerOfAnotherVersion() {
         ClusterStatus status =
@@ -209,11 +209,11 @@ final class DoctorCommandTest {
                 new ClusterView(status), List.of(), Map.of("m1", manager("1.1", 50), "m2", manager("1.0", 50)));
 
         assertThat(found)
-                .filteredOn(complaint -> complaint.check().equals("versions"))
+                .filteredOn(finding -> finding.check().equals("versions"))
                 .singleElement()
-                .satisfies(complaint -> {
-                    assertThat(complaint.severity()).isEqualTo(DoctorFinding.Severity.WARNING);
-                    assertThat(complaint.evidence()).contains("1.1 on m1");
+                .satisfies(finding -> {
+                    assertThat(finding.severity()).isEqualTo(DoctorFinding.Severity.WARNING);
+                    assertThat(finding.evidence()).contains("1.1 on m1");
                 });
     }
 
@@ -225,7 +225,7 @@ final class DoctorCommandTest {
                 .build();
     }
 
-    /** The fear: the disks of the managers fill up unseen, and they end one after the other. */
+    /** If the managers' disks fill up unnoticed, the managers exit one after the other. */
     @ParameterizedTest
     @CsvSource({"21,OK", "20,WARNING", "6,WARNING", "5,FAILURE"})
     void looksAtTheDisksOfManagers(int freePercent, DoctorFinding.Severity severity) {
@@ -235,11 +235,11 @@ final class DoctorCommandTest {
                 Map.of("m1", manager("1.0", 90), "m2", manager("1.0", freePercent)));
 
         assertThat(found)
-                .filteredOn(complaint -> complaint.check().equals("manager disks"))
+                .filteredOn(finding -> finding.check().equals("manager disks"))
                 .singleElement()
-                .satisfies(complaint -> {
-                    assertThat(complaint.severity()).isEqualTo(severity);
-                    assertThat(complaint.evidence().contains("m2 " + (100 - freePercent) + " %"))
+                .satisfies(finding -> {
+                    assertThat(finding.severity()).isEqualTo(severity);
+                    assertThat(finding.evidence().contains("m2 " + (100 - freePercent) + " %"))
                             .isEqualTo(severity != DoctorFinding.Severity.OK);
                 });
     }
@@ -255,9 +255,9 @@ final class DoctorCommandTest {
         List<DoctorFinding> found =
                 ClusterChecks.of(new ClusterView(ClusterViewTest.healthy().build()), List.of(accused), Map.of());
 
-        assertThat(found).anySatisfy(complaint -> {
-            assertThat(complaint.check()).isEqualTo("links");
-            assertThat(complaint.evidence()).contains("s1 says that it is silent");
+        assertThat(found).anySatisfy(finding -> {
+            assertThat(finding.check()).isEqualTo("links");
+            assertThat(finding.evidence()).contains("s1 says that it is silent");
         });
     }
 
@@ -267,13 +267,13 @@ final class DoctorCommandTest {
 
         CommandRun run = CommandRun.of(client, "doctor", "--machine", directory.toString(), "-o", "json");
 
-        assertThat(run.out()).contains("\"fsync\"", "forcing 4 KiB takes", "\"open files\"", "\"disk space\"");
+        assertThat(run.out()).contains("\"fsync\"", "an fsync of 4 KiB takes", "\"open files\"", "\"disk space\"");
         try (var files = Files.list(directory)) {
             assertThat(files).isEmpty();
         }
     }
 
-    /** A service has a limit of its own, whatever that of the shell is that asks. */
+    /** A service has its own limit, regardless of the limit of the shell that runs doctor. */
     @Test
     void takesTheLimitOfOpenFilesFromAServerThatRunsThere(@TempDir Path root) throws Exception {
         Path processes = root.resolve("proc");

@@ -46,7 +46,7 @@ final class TableTest {
     }
 
     @Test
-    void bytesThatAreNoTextAreMarked() {
+    void binaryDataIsMarked() {
         assertThat(ByteText.visible(Bytes.utf8("a\tb\u0001"))).isEqualTo("a\\tb\\x01");
         assertThat(ByteText.visible(Bytes.wrap(new byte[] {(byte) 0xff}))).isEqualTo("base64:/w==");
     }

@@ -82,7 +82,7 @@ final class RingCommandsTest {
     @Test
     void showDrawsTextJsonOrAPicture() {
         assertThat(CommandRun.of(client, "ring", "show").out())
-                .contains("ring epoch 9", "s1  leads 0 of 0  DRAINING", "nobody leads");
+                .contains("ring epoch 9", "s1  leads 0 of 0  DRAINING", "no leader, or leader unknown");
         assertThat(CommandRun.of(client, "ring", "show", "-o", "svg").out()).startsWith("<svg xmlns=");
         assertThat(CommandRun.of(client, "ring", "show", "-o", "jsonl").out())
                 .startsWith("{\"schema\":\"v1\",\"ringEpoch\":9,\"servers\":[");
@@ -93,7 +93,7 @@ final class RingCommandsTest {
         CommandRun run = CommandRun.of(client, "status", "-o", "svg");
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("no picture to draw");
+        assertThat(run.err()).contains("does not support -o svg");
     }
 
     private static Answer history() {

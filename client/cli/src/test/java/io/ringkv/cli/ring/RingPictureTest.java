@@ -40,7 +40,7 @@ final class RingPictureTest {
 
         assertThat(String.join("\n", RingText.draw(picture, false)))
                 .contains("......")
-                .contains("nobody leads");
+                .contains("no leader, or leader unknown");
     }
 
     @Test

@@ -80,7 +80,7 @@ public final class ClusterViewTest {
         CommandRun run = CommandRun.of(client, "status");
 
         assertThat(run.exitCode()).isEqualTo(8);
-        assertThat(run.out()).contains("led by a server whose disk is full, and refuse new data");
+        assertThat(run.out()).contains("led by a server whose disk is full, so new data is refused");
     }
 
     @Test
@@ -143,7 +143,7 @@ public final class ClusterViewTest {
     }
 
     @Test
-    void serversThatAreEmptiedOrRemovedAreNoFault() {
+    void drainingAndRemovedServersAreNotProblems() {
         ClusterStatus.Builder status = healthy();
         status.getServersBuilder(1).getServerBuilder().setState(ServerState.SERVER_STATE_DRAINING);
         status.getServersBuilder(2).getServerBuilder().setState(ServerState.SERVER_STATE_REMOVED);
@@ -220,7 +220,7 @@ public final class ClusterViewTest {
     }
 
     @Test
-    void waitingEndsWhenTimeIsOver() {
+    void waitingEndsAtTheTimeout() {
         client.status = ClusterStatus.newBuilder().setComplete(true).build();
 
         assertThat(CommandRun.of(client, "status", "--wait", "ready", "--timeout", "150ms")
@@ -250,7 +250,7 @@ public final class ClusterViewTest {
     }
 
     @Test
-    void listsAreForPeopleAndPrograms() {
+    void listsSupportTableAndMachineReadableOutput() {
         client.status = healthy().build();
 
         assertThat(CommandRun.of(client, "server", "list").out().lines()).hasSize(4);

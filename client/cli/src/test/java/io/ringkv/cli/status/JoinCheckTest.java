@@ -13,12 +13,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Feared: a script that goes on before the server it started counts, and takes the old cluster for the new one. */
+/** A script must not continue before the manager has seen the server that the script started. */
 final class JoinCheckTest {
     private static final int UPTIME_MILLIS = 1_000;
 
     @Test
-    void aServerHasArrivedOnceTheManagerHasHeardItSinceItStarted() {
+    void aServerHasJoinedAfterItsFirstHeartbeatSinceItStarted() {
         assertThat(missing(server(ServerState.SERVER_STATE_ACTIVE, 400))).isNull();
         assertThat(missing(server(ServerState.SERVER_STATE_DRAINING, UPTIME_MILLIS)))
                 .isNull();
@@ -27,36 +27,37 @@ final class JoinCheckTest {
     @Test
     void aServerWhoseLastHeartbeatIsThatOfItsFormerProcessHasNot() {
         assertThat(missing(server(ServerState.SERVER_STATE_ACTIVE, UPTIME_MILLIS + 1)))
-                .isEqualTo("the manager has not heard server s4 since it started");
-        ServerStatus.Builder neverHeard = server(ServerState.SERVER_STATE_ACTIVE, 0);
-        assertThat(missing(neverHeard.clearHeartbeatAgeMillis())).contains("has not heard server s4");
+                .isEqualTo("the manager has received no heartbeat from server s4 since it started");
+        ServerStatus.Builder withoutHeartbeat = server(ServerState.SERVER_STATE_ACTIVE, 0);
+        assertThat(missing(withoutHeartbeat.clearHeartbeatAgeMillis()))
+                .contains("has received no heartbeat from server s4");
     }
 
     @Test
-    void theStateItIsInIsSaid() {
+    void reportsTheServerState() {
         assertThat(missing(server(ServerState.SERVER_STATE_JOINING, 10))).isEqualTo("server s4 is JOINING");
         assertThat(missing(server(ServerState.SERVER_STATE_DOWN, 10))).isEqualTo("server s4 is DOWN");
         assertThat(missing(null)).isEqualTo("server s4 is not registered yet");
     }
 
     @Test
-    void silenceAndAManagerThatDoesNotLeadAreTold() {
+    void reportsAnUnresponsiveProcessAndAMissingManagerLeader() {
         ClusterView view = new ClusterView(ClusterStatus.newBuilder().build());
 
         assertThat(JoinCheck.missing("host:7430", Optional.empty(), view)).isEqualTo("no process answers at host:7430");
         assertThat(JoinCheck.missing("host:7430", Optional.of(serverIdentity()), view))
-                .isEqualTo("server s4 answers at host:7430, but no manager leads");
+                .isEqualTo("server s4 answers at host:7430, but there is no manager leader");
     }
 
     @Test
-    void aManagerHasArrivedOnceTheOneThatLeadsReachesIt() {
+    void aManagerHasJoinedOnceTheLeaderReachesIt() {
         assertThat(missingManager(true, false)).isNull();
         assertThat(missingManager(false, true)).isNull();
-        assertThat(missingManager(false, false)).isEqualTo("manager m1 is not reachable for the manager that leads");
+        assertThat(missingManager(false, false)).isEqualTo("manager m1 is not reachable from the manager leader");
     }
 
     @Test
-    void aManagerThatIsNoMemberStandsBy() {
+    void aStandbyCountsAsJoined() {
         ClusterView view =
                 new ClusterView(ClusterStatus.newBuilder().setComplete(true).build());
 

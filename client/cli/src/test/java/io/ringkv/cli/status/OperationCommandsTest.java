@@ -60,7 +60,7 @@ final class OperationCommandsTest {
         CommandRun run = CommandRun.of(client, "status");
 
         assertThat(run.out())
-                .contains("Changes   1 under way")
+                .contains("Changes   1 in progress")
                 .contains("[######----------]  37 %  op 12 MOVE_REPLICA shard 1  s1 -> s2  ADD");
         assertThat(CommandRun.of(client, "status", "-o", "jsonl").out())
                 .contains("\"operations\":[{\"number\":12,\"operation\":\"MOVE_REPLICA\",\"shard\":1,\"from\":\"s1\"");
@@ -100,7 +100,7 @@ final class OperationCommandsTest {
     }
 
     @Test
-    void suspicionShowsWhoAccusesWhom() {
+    void suspicionShowsUnreachabilityReports() {
         client.answers = question -> Answer.newBuilder()
                 .setSuspicion(SuspicionReport.newBuilder()
                         .addServers(ServerSuspicion.newBuilder()
@@ -134,15 +134,15 @@ final class OperationCommandsTest {
     }
 
     @Test
-    void waitSaysWhatIsMissingWhenTimeIsOver() {
-        assertMissing("balanced", "1 operation is under way");
+    void waitReportsWhatIsMissingAtTheTimeout() {
+        assertMissing("balanced", "1 operation is in progress");
         client.status = status().build();
         client.answers = question -> Answer.newBuilder()
                 .setPlan(ClusterPlan.newBuilder()
                         .setStepsTotal(2)
                         .addSteps(PlannedStep.newBuilder().setReason("Server s2 holds too much.")))
                 .build();
-        assertMissing("balanced", "the manager wants to do 2 more operations, first: Server s2 holds too much.");
+        assertMissing("balanced", "the manager plans 2 more operations, first: Server s2 holds too much.");
         client.status = status().setReplicationFactor(2).build();
         assertMissing("replicated", "1 of 1 shards do not have their 2 healthy replicas");
         client.status = status().setComplete(false).build();

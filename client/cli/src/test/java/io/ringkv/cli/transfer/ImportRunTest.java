@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.cli.MemoryClient;
+import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.ErrorCode;
@@ -38,7 +39,7 @@ final class ImportRunTest {
     @SuppressWarnings("NullAway.Init") // set by JUnit
     private Path directory;
 
-    /** The fear: the file counts what was only skipped, so that the next import takes too much, or the wrong, for done. */
+    /** If the file counted records that were only skipped, the next import would skip records it must write. */
     @Test
     void aRefusedResumeLeavesTheProgressAsItWas() throws Exception {
         Path progress = directory.resolve("progress");
@@ -47,8 +48,8 @@ final class ImportRunTest {
         String before = Files.readString(progress);
 
         String changed = input(100).replace("key7\t", "other\t");
-        assertThatThrownBy(() -> run(changed, progress)).hasMessageContaining("of another input");
-        assertThatThrownBy(() -> run(input(30), progress)).hasMessageContaining("of another input");
+        assertThatThrownBy(() -> run(changed, progress)).hasMessageContaining("belongs to a different input");
+        assertThatThrownBy(() -> run(input(30), progress)).hasMessageContaining("belongs to a different input");
         assertThatThrownBy(() -> run(input(30) + "no tab", progress)).hasMessageContaining("Line 31");
 
         assertThat(Files.readString(progress)).isEqualTo(before);
@@ -58,14 +59,14 @@ final class ImportRunTest {
     }
 
     @Test
-    void thatProgressCannotBeWrittenIsSaidOnce() throws Exception {
+    void anUnwritableProgressFileCausesOneWarning() throws Exception {
         ImportRun.Summary summary = run(input(20), directory.resolve("none").resolve("progress"));
 
         assertThat(summary.failure()).isNull();
         assertThat(warnings).singleElement().asString().contains("cannot be written");
     }
 
-    /** The fear: valid records fail because many large ones are sent at a time. */
+    /** Valid records must not fail because many large ones are in flight. */
     @Test
     void largeValuesNeverFillTheClient() throws Exception {
         Thread importer = Thread.currentThread();
@@ -98,7 +99,7 @@ final class ImportRunTest {
         assertThat(summary.records()).isEqualTo(80);
     }
 
-    /** The fear: one put waits, all others are acknowledged, and each of them is kept in memory until it is done. */
+    /** While one put is pending, all later acknowledged records stay in memory, so reading must pause. */
     @Test
     void readsOnlySoFarBeyondAPutThatWaits() throws Exception {
         Thread importer = Thread.currentThread();
@@ -137,7 +138,7 @@ final class ImportRunTest {
 
     private ImportRun.Summary run(String input, @Nullable Path progress) throws IOException, InterruptedException {
         ProgressFile file = new ProgressFile(progress, () -> client.cluster, warnings::add, this::tick);
-        ProgressBar bar = new ProgressBar("import", 0, false, 0, text -> {});
+        ProgressLine bar = new ProgressLine("import", 0, false, 0, text -> {});
         try (LineReader lines = new LineReader(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
             return new ImportRun(client, WriteOptions.defaults(), 256, TransferFormat.TSV, file, bar, this::tick)
                     .run(lines);

@@ -26,7 +26,7 @@ final class LineReaderTest {
         assertThat(lines("a\r\nb\r")).containsExactly("a", "b\r");
     }
 
-    /** The fear: the first key begins with three bytes that nobody sees. */
+    /** Otherwise the first key would start with three invisible bytes. */
     @Test
     void aByteOrderMarkBelongsToNoLine() throws IOException {
         assertThat(lines("\ufeffa\nb")).containsExactly("a", "b");

@@ -42,7 +42,7 @@ final class TransferCommandsTest {
         assertThat(CommandRun.of(client, "export", "-").out()).isEqualTo(exported.out());
     }
 
-    /** The fear: each failed export leaves a file of its own, until the disk is full. */
+    /** If each failed export left a partial file, the disk would eventually fill up. */
     @Test
     void anExportThatFailsLeavesWhatWasThere() throws IOException {
         client.put(Bytes.utf8("a"), Bytes.utf8("1")).join();
@@ -82,7 +82,7 @@ final class TransferCommandsTest {
     }
 
     @Test
-    void importThatIsCutOffGoesOnWhereItStopped() throws IOException {
+    void anInterruptedImportResumes() throws IOException {
         Path input = input(100);
         client.writesLeft = 40;
 
@@ -110,11 +110,11 @@ final class TransferCommandsTest {
         CommandRun run = CommandRun.of(client, "import", input.toString());
 
         assertThat(run.exitCode()).isEqualTo(2);
-        assertThat(run.err()).contains("of another input");
+        assertThat(run.err()).contains("belongs to a different input");
         assertThat(client.writesLeft).isEqualTo(100);
     }
 
-    /** The fear: the first records are taken for acknowledged, and never reach the second cluster. */
+    /** Otherwise the first records would count as acknowledged and never reach the second cluster. */
     @Test
     void progressInAnotherClusterIsRefused() throws IOException {
         Path input = input(100);
@@ -132,7 +132,7 @@ final class TransferCommandsTest {
         assertThat(CommandRun.of(client, "import", input.toString()).exitCode()).isZero();
     }
 
-    /** The fear: the import waits for ever for a put that was never sent. */
+    /** The import must not wait indefinitely for a put that was never sent. */
     @Test
     void aRecordThatTheClientRefusesIsNamedByItsLine() {
         String good = "{\"key\":\"a\",\"value\":\"b\"}\n";
@@ -147,7 +147,7 @@ final class TransferCommandsTest {
         assertThat(large.err()).startsWith("VALUE_TOO_LARGE: Line 2 ");
     }
 
-    /** The fear: "not applied, safe to retry" is said of an import of which one record may have been applied. */
+    /** An import must not report "not applied, safe to retry" if one of its records may have been applied. */
     @Test
     void anUnknownOutcomeDecidesTheExitCode() throws IOException {
         CompletableFuture<PutResult> first = new CompletableFuture<>();
@@ -175,10 +175,10 @@ final class TransferCommandsTest {
 
         assertThat(whole.exitCode()).as(whole.err()).isZero();
         assertThat(cut.exitCode()).isEqualTo(5);
-        assertThat(cut.err()).containsOnlyOnce("cannot be written").doesNotContain("goes on where it stopped");
+        assertThat(cut.err()).containsOnlyOnce("cannot be written").doesNotContain("resumes where it stopped");
     }
 
-    /** The fear: the pipe is replaced by a file, and whoever reads from it waits for ever. */
+    /** If the pipe were replaced by a file, its reader would wait indefinitely. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void pipesAreWrittenAndReadAsTheyAre() throws Exception {
@@ -201,7 +201,7 @@ final class TransferCommandsTest {
         }
     }
 
-    /** The fear: the link is replaced by a file, and what it named stays as old as it was. */
+    /** If the link were replaced by a file, its target would keep the old content. */
     @Test
     void exportFollowsALink() throws IOException {
         client.put(Bytes.utf8("a"), Bytes.utf8("b")).join();

@@ -46,7 +46,7 @@ final class TransferFormatTest {
                 "{\"key\":\"a\",\"value\":\"b\"} x",
                 "{\"key\":\"a\",\"value\":\"b\",\"encoding\":\"rot13\"}",
                 "{\"key\":\"a\",\"value\":\"%\",\"encoding\":\"base64\"}",
-                // Half of a surrogate pair. The fear: it becomes a question mark, and keys that differ become one.
+                // A lone surrogate would be encoded as a question mark, turning different keys into one.
                 "{\"key\":\"\\ud800\",\"value\":\"b\"}",
                 "{\"key\":\"a\",\"value\":\"\\udc00b\"}",
                 "{\"key\":\"a\",\"value\":\"b\""

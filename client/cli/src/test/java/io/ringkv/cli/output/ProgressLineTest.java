@@ -1,4 +1,4 @@
-package io.ringkv.cli.transfer;
+package io.ringkv.cli.output;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -6,22 +6,22 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class ProgressBarTest {
+final class ProgressLineTest {
     private static final long SECOND = 1_000_000_000L;
 
     private final List<String> printed = new ArrayList<>();
 
     @Test
     void tellsPartRateAndTimeLeft() {
-        ProgressBar bar = new ProgressBar("import", 1000, true, 0, printed::add);
+        ProgressLine bar = new ProgressLine("import", 1000, true, 0, printed::add);
 
-        assertThat(bar.line(100, 250, SECOND))
+        assertThat(bar.transferText(100, 250, SECOND))
                 .isEqualTo("import  [######------------------]  25 %  100 records  250 B  100/s  3.0 s left");
     }
 
     @Test
     void drawsFiveTimesASecondOnATerminalAndWipesItsLine() {
-        ProgressBar bar = new ProgressBar("export", 0, true, 0, printed::add);
+        ProgressLine bar = new ProgressLine("export", 0, true, 0, printed::add);
 
         bar.update(1, 1, SECOND / 10);
         assertThat(printed).isEmpty();
@@ -32,7 +32,7 @@ final class ProgressBarTest {
 
     @Test
     void writesALineEveryTenSecondsElsewhere() {
-        ProgressBar bar = new ProgressBar("export", 0, false, 0, printed::add);
+        ProgressLine bar = new ProgressLine("export", 0, false, 0, printed::add);
 
         bar.update(1, 1, 5 * SECOND);
         bar.update(2, 2, 10 * SECOND);
@@ -40,5 +40,18 @@ final class ProgressBarTest {
         bar.end();
 
         assertThat(printed).hasSize(1).allMatch(text -> text.endsWith("\n"));
+    }
+
+    @Test
+    void showsCountedPartsAtOnceAndThenEveryTenSecondsElsewhere() {
+        ProgressLine line = new ProgressLine(false, printed::add);
+
+        line.show(1, 4, "first", SECOND);
+        line.show(2, 4, "second", 2 * SECOND);
+        line.show(3, 4, "third", 11 * SECOND);
+
+        assertThat(printed)
+                .containsExactly(
+                        "[######------------------]  25 %  first\n", "[##################------]  75 %  third\n");
     }
 }
