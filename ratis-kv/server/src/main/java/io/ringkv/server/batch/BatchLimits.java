@@ -3,14 +3,14 @@ package io.ringkv.server.batch;
 import io.ringkv.common.limit.Limits;
 
 /**
- * Bounds of one shard's batcher.
+ * Limits of one shard's batcher.
  *
- * @param entryOperationsMax most operations in one entry
- * @param entryBytesMax an entry is closed before it grows beyond this; an operation that alone is larger travels alone
- * @param lingerNanos longest time an operation waits for others while no entry is in flight; 0 = never
- * @param queueOperationsMax most operations that may wait for the shard; more are refused with SHARD_QUEUE_FULL
- * @param queueBytesMax most bytes that may wait for the shard, unless one operation alone is larger
- * @param clientBytesMax the same for one client, so that one hung shard cannot hold all of a stream's credit
+ * @param entryOperationsMax maximum number of operations in one entry
+ * @param entryBytesMax maximum size of an entry; a single operation that is larger gets an entry of its own
+ * @param lingerNanos how long an operation may wait for others while no entry is in flight; 0 disables lingering
+ * @param queueOperationsMax maximum number of queued operations; further ones are rejected with SHARD_QUEUE_FULL
+ * @param queueBytesMax maximum size of the queue, unless a single operation is larger
+ * @param clientBytesMax the same limit per client, so that one stalled shard cannot use up all of a stream's credit
  */
 public record BatchLimits(
         int entryOperationsMax,

@@ -3,7 +3,7 @@ package io.ringkv.server.batch;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/** Counters of all batchers of a server together. */
+/** Counters shared by all batchers of a server. */
 public final class BatchMetrics {
     private final Counter entries;
     private final Counter operations;
@@ -23,13 +23,13 @@ public final class BatchMetrics {
                 .description("Bytes of proposed log entries")
                 .register(registry);
         refused = Counter.builder("ringkv_batch_refused_total")
-                .description("Writes refused because a shard's queue was full")
+                .description("Writes rejected because a shard's queue was full")
                 .register(registry);
         expired = Counter.builder("ringkv_batch_expired_total")
-                .description("Writes dropped because their budget ended before they were proposed")
+                .description("Writes dropped because their deadline passed before they were proposed")
                 .register(registry);
         joined = Counter.builder("ringkv_batch_joined_total")
-                .description("Writes that were the same as one in flight and got its outcome")
+                .description("Duplicate writes that shared the outcome of a queued or in-flight write")
                 .register(registry);
     }
 

@@ -1,8 +1,8 @@
 package io.ringkv.server.batch;
 
-/** Runs short tasks a little later, with a precision well below a millisecond. */
+/** Runs short tasks after a delay, with sub-millisecond precision. */
 @FunctionalInterface
 public interface DelayTimer {
-    /** Runs the task once, after about so long, on a thread of the timer; never before this call has returned. */
+    /** Runs the task once on a timer thread after about this delay, and never before this call has returned. */
     void runAfter(long delayNanos, Runnable task);
 }

@@ -4,11 +4,11 @@ import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import java.util.List;
 
-/** Makes one log entry of several operations. */
+/** Encodes several operations as one log entry. */
 @FunctionalInterface
 public interface EntryWriter {
     /**
-     * Encodes an entry for this moment (shard time, epochs, proposer).
+     * Encodes an entry with the current shard time, epochs and proposer.
      *
      * @param operations in the order in which they are to be applied, at least one
      */

@@ -11,10 +11,10 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue that serves its clients in turn, one item each, and the items of one client in the order they came. A client
- * that queues a thousand items delays another one by one item, not by a thousand.
+ * A queue that serves clients round-robin, and each client's items in arrival order. A client that queues a thousand
+ * items delays another client by one item, not by a thousand.
  *
- * <p>Not safe for use by several threads.
+ * <p>Not thread-safe.
  */
 public final class FairQueue<T> {
     private final ToIntFunction<? super T> bytesOfItem;
@@ -86,7 +86,7 @@ public final class FairQueue<T> {
         return item;
     }
 
-    /** Takes out all items that match, wherever they stand. */
+    /** Removes and returns all matching items. */
     public List<T> removeIf(Predicate<? super T> condition) {
         List<T> removed = new ArrayList<>();
         for (Iterator<Lane<T>> lanesLeft = turns.iterator(); lanesLeft.hasNext(); ) {

@@ -1,24 +1,26 @@
 package io.ringkv.server.batch;
 
 /**
- * Decides when the operations that wait for a shard are proposed as one entry. Pure: time comes in as a parameter.
+ * Decides when the queued operations of a shard are proposed as one entry. Pure: the time is passed in.
  *
- * <p>While an entry is in flight everything waits. When it completes with {@code k} operations while {@code q} more are
- * waiting, closed-loop callers will soon have sent {@code k + q}: the next entry waits for as many, but no longer than the
- * linger, nor than the completed entry took from its proposal to its results. Without it callers split into two cohorts
- * that alternate, in entries half as large, and an entry costs far more than an operation. A lone caller never waits,
- * because after its entry of one operation one operation is expected. Where the callers stay away, a write waits at most
- * once as long as it would have waited had it just missed an entry: on an idle cluster about a millisecond, on a loaded
- * one, where large entries are worth most, up to the linger.
+ * <p>While an entry is in flight, all operations wait. If it completes with {@code k} operations while {@code q} more
+ * are queued, closed-loop callers will soon have sent {@code k + q}. The next entry waits for that many, but no longer
+ * than the linger time, and no longer than the completed entry took from proposal to results. Without this wait, the
+ * callers split into two alternating cohorts with entries half as large, and an entry costs far more than an operation.
  *
- * @param expectedOperations propose as soon as so many wait, 1 or more
- * @param untilNanos propose what waits at this reading of the clock, whatever was expected
+ * <p>A single caller never waits, because after an entry of one operation only one operation is expected. If the
+ * expected callers do not come back, a write waits at most as long as if it had just missed an entry: about a
+ * millisecond on an idle cluster, and up to the linger time on a loaded one, where large entries matter most.
+ *
+ * @param expectedOperations propose as soon as this many operations are queued; 1 or more
+ * @param untilNanos clock reading at which the queued operations are proposed regardless of their number
  */
 public record LingerPolicy(int expectedOperations, long untilNanos) {
 
     /**
-     * An entry of so many operations does not wait for more: its own cost no longer counts beside theirs, and while it
-     * travels the others can gather. An entry costs about as much as fifty operations (docs/performance.md).
+     * An entry with this many operations does not wait for more: its fixed cost is small next to theirs, and further
+     * operations can queue up while it is replicated. An entry costs about as much as fifty operations
+     * (docs/performance.md).
      */
     static final int LARGE_ENOUGH = 128;
 
@@ -34,7 +36,10 @@ public record LingerPolicy(int expectedOperations, long untilNanos) {
         }
     }
 
-    /** At the start, and after a failure: nothing is known of the callers, so the first operation leaves at once. */
+    /**
+     * The policy at startup and after a failure: nothing is known about the callers, so the first operation is proposed
+     * immediately.
+     */
     public static LingerPolicy eager(long nowNanos) {
         return new LingerPolicy(1, nowNanos);
     }
@@ -54,11 +59,11 @@ public record LingerPolicy(int expectedOperations, long untilNanos) {
     }
 
     /**
-     * What to do with what waits, when no entry is in flight.
+     * Decides what to do with the queued operations when no entry is in flight.
      *
-     * @param waitingOperations operations that wait
-     * @param waitingBytes their bytes
-     * @return {@link #NOTHING}, {@link #NOW}, or after how many nanoseconds to ask again
+     * @param waitingOperations number of queued operations
+     * @param waitingBytes their total size
+     * @return {@link #NOTHING}, {@link #NOW}, or the nanoseconds after which to ask again
      */
     public long delayNanos(int waitingOperations, long waitingBytes, BatchLimits limits, long nowNanos) {
         if (waitingOperations == 0) {

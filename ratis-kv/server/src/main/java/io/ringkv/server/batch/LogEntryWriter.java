@@ -8,14 +8,14 @@ import io.ringkv.server.shard.ShardMeta;
 import java.time.InstantSource;
 import java.util.List;
 
-/** Writes entries of the present log format. Thread-safe. */
+/** Encodes entries in the current log format. Thread-safe. */
 public final class LogEntryWriter implements EntryWriter {
     private final ServerId proposer;
     private final InstantSource wallClock;
 
     /**
      * @param proposer this server
-     * @param wallClock time of day for the entries' headers, which people read and nothing depends on
+     * @param wallClock supplies the timestamp in entry headers, which is for diagnostics only
      */
     public LogEntryWriter(ServerId proposer, InstantSource wallClock) {
         this.proposer = proposer;

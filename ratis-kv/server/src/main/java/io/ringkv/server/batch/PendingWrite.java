@@ -6,8 +6,8 @@ import io.ringkv.server.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write that was accepted at the door and waits for its outcome. It is its own queue node and its own callback, so that
- * an operation costs no future and no lambda.
+ * A write that the frontend has admitted and that is waiting for its outcome. It is its own queue node and its own
+ * callback, so that an operation costs no future and no lambda.
  *
  * <p>Exactly one of {@link #complete} and {@link #refuse} is called, exactly once, on any thread and outside all locks;
  * then {@link #replyTarget()} is flushed, once for all writes of an entry that share it.
@@ -22,14 +22,16 @@ public abstract class PendingWrite {
     /** Later arrivals of the same operation, which get the same outcome. Guarded like the deadline. */
     private @Nullable PendingWrite nextDuplicate;
 
-    /** @param deadlineNanos reading of the batcher's clock after which the write is not proposed any more */
+    /**
+     * @param deadlineNanos reading of the batcher's clock after which the write is no longer proposed
+     */
     protected PendingWrite(WriteOperation operation, long deadlineNanos) {
         this.operation = operation;
         this.bytes = operation.bytes();
         this.deadlineNanos = deadlineNanos;
     }
 
-    /** What goes into the log. */
+    /** The operation to append to the log. */
     public final WriteOperation operation() {
         return operation;
     }
@@ -39,33 +41,33 @@ public abstract class PendingWrite {
         return bytes;
     }
 
-    /** Whose turn it uses: writes of equal clients share a place in the round robin. */
+    /** The client that sent the write; writes of equal clients share one round-robin slot. */
     protected abstract Object client();
 
-    /** Where answers go; flushed after they were given. */
+    /** The destination of the reply; flushed after the reply has been added. */
     protected abstract ReplyTarget replyTarget();
 
     /**
-     * The write was applied, or refused by the state machine.
+     * Called when the state machine has applied or rejected the write.
      *
-     * @param revision of the shard when that had been decided
+     * @param revision the shard's revision after the entry was applied
      */
     protected abstract void complete(OperationOutcome outcome, long revision);
 
     /**
-     * The write was not applied as far as is known here.
+     * Called when the write is not known to have been applied.
      *
-     * @param notProposed true when this attempt certainly left no trace in a log; false when its fate is in doubt
-     * @param leader who leads the shard, when known
-     * @param sentence what happened
+     * @param notAppended true if this attempt was definitely not appended to any log; false if its outcome is unknown
+     * @param leader the shard's leader, if known
+     * @param sentence the error message
      */
-    protected abstract void refuse(ErrorCode code, boolean notProposed, @Nullable ServerId leader, String sentence);
+    protected abstract void refuse(ErrorCode code, boolean notAppended, @Nullable ServerId leader, String sentence);
 
     final boolean isExpired(long nowNanos) {
         return deadlineNanos - nowNanos <= 0;
     }
 
-    /** Adds a later arrival of the same operation, and gives this one the longer of the two budgets. */
+    /** Attaches a duplicate of the same operation, and extends this write's deadline to the later of the two. */
     final void join(PendingWrite duplicate) {
         duplicate.nextDuplicate = nextDuplicate;
         nextDuplicate = duplicate;

@@ -1,7 +1,7 @@
 package io.ringkv.server.batch;
 
-/** Something that gathers answers and sends them together. */
+/** Buffers replies and sends them together. */
 public interface ReplyTarget {
-    /** Sends what was gathered soon, from any thread, without blocking. Harmless when there is nothing. */
+    /** Schedules the buffered replies, if any, for sending. Never blocks; may be called from any thread. */
     void flush();
 }

@@ -10,24 +10,26 @@ import io.ringkv.server.shard.ShardMeta;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gathers the writes of one shard into entries and keeps one entry in flight. Guarantees:
+ * Batches the writes of one shard into log entries and keeps one entry in flight. Guarantees:
  *
  * <ul>
- *   <li>Every write that was offered is answered exactly once. One that was proposed, but whose entry's fate is not known,
- *       is answered {@code ATTEMPT_IN_DOUBT}, never as refused.
- *   <li>Writes of one client enter the log in the order they were offered.
- *   <li>A write that arrives while the same operation waits or is in flight is not proposed again, it gets that outcome.
- *   <li>No more waits than {@link BatchLimits} allows; more is refused at once.
- *   <li>A write whose budget is over is dropped, if it has not been proposed.
+ *   <li>Every offered write is answered exactly once. A write that was proposed but whose entry has an unknown outcome
+ *       is answered with {@code ATTEMPT_IN_DOUBT}, never with a definite rejection.
+ *   <li>Writes of one client enter the log in the order in which they were offered.
+ *   <li>A duplicate of a queued or in-flight operation is not proposed again; it gets the outcome of the original.
+ *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately.
+ *   <li>A write whose deadline passes before it is proposed is dropped.
  * </ul>
  *
- * <p>Threading: {@link #offer} from any thread. Outcomes arrive on the thread that applies entries, which also answers the
- * callers and proposes the next entry. The lock covers bookkeeping only: neither callers nor Raft are called under it.
+ * <p>Threading: {@link #offer} may be called from any thread. Outcomes arrive on the apply thread, which also answers
+ * the callers and proposes the next entry. The lock covers bookkeeping only: neither callbacks nor Raft are called
+ * while it is held.
  */
 public final class ShardBatcher {
     private static final Logger LOG = LoggerFactory.getLogger(ShardBatcher.class);
@@ -40,12 +42,12 @@ public final class ShardBatcher {
     private final BatchMetrics metrics;
     private final Object lock = new Object();
     private final WaitingWrites waiting;
-    private LingerPolicy gathering;
+    private LingerPolicy linger;
     private boolean entryInFlight;
     private boolean timerSet;
     private boolean closed;
-    /** Number of the present gathering: a timer of an earlier one does nothing. */
-    private long gatheringNumber;
+    /** Number of the batch being collected; a timer that was set for an earlier batch does nothing. */
+    private long batchNumber;
 
     ShardBatcher(
             ShardReplica replica,
@@ -61,10 +63,10 @@ public final class ShardBatcher {
         this.timer = timer;
         this.metrics = metrics;
         this.waiting = new WaitingWrites(replica.shard(), limits);
-        this.gathering = LingerPolicy.eager(clock.nanos());
+        this.linger = LingerPolicy.eager(clock.nanos());
     }
 
-    /** The replica whose writes are gathered. */
+    /** The replica whose writes are batched. */
     ShardReplica replica() {
         return replica;
     }
@@ -86,7 +88,7 @@ public final class ShardBatcher {
         propose(entry);
     }
 
-    /** Answers writes whose budget ended while they waited. */
+    /** Rejects queued writes whose deadline has passed. */
     void dropExpired() {
         List<PendingWrite> expired;
         synchronized (lock) {
@@ -99,7 +101,7 @@ public final class ShardBatcher {
         refuseExpired(expired);
     }
 
-    /** Refuses everything that waits and all that comes; what is in flight gets its outcome when it is known. */
+    /** Rejects all queued and future writes. The entry in flight still gets its outcome once that is known. */
     void close(ErrorCode code, String sentence) {
         List<PendingWrite> refused;
         synchronized (lock) {
@@ -109,7 +111,7 @@ public final class ShardBatcher {
         FanOut.refuse(refused, code, true, null, sentence);
     }
 
-    /** Writes that wait, without those in flight. */
+    /** Number of queued writes, excluding those in flight. */
     int waiting() {
         synchronized (lock) {
             return waiting.size();
@@ -132,13 +134,13 @@ public final class ShardBatcher {
         return null;
     }
 
-    /** Under the lock: the writes to propose now, or none; sets the timer when they are to wait for more. */
+    /** Returns the writes to propose now, if any, or sets the timer if they should linger. Called under the lock. */
     private List<PendingWrite> takeEntryIfDue() {
         if (entryInFlight) {
             return List.of();
         }
         long now = clock.nanos();
-        long delay = gathering.delayNanos(waiting.size(), waiting.bytes(), limits, now);
+        long delay = linger.delayNanos(waiting.size(), waiting.bytes(), limits, now);
         if (delay == LingerPolicy.NOTHING) {
             return List.of();
         }
@@ -147,7 +149,7 @@ public final class ShardBatcher {
             return List.of();
         }
         entryInFlight = true;
-        gatheringNumber++;
+        batchNumber++;
         timerSet = false;
         return waiting.takeEntry();
     }
@@ -155,7 +157,7 @@ public final class ShardBatcher {
     private void setTimer(long delayNanos) {
         if (!timerSet) {
             timerSet = true;
-            long number = gatheringNumber;
+            long number = batchNumber;
             timer.runAfter(delayNanos, () -> lingerEnded(number));
         }
     }
@@ -163,7 +165,7 @@ public final class ShardBatcher {
     private void lingerEnded(long number) {
         List<PendingWrite> entry = List.of();
         synchronized (lock) {
-            if (number == gatheringNumber && timerSet) {
+            if (number == batchNumber && timerSet) {
                 timerSet = false;
                 entry = takeEntryIfDue();
             }
@@ -192,7 +194,10 @@ public final class ShardBatcher {
             refuseEntry(
                     inFlight,
                     new SubmitException(
-                            ErrorCode.LEADER_NOT_READY, true, null, "The shard's first entry is not applied here yet"));
+                            ErrorCode.LEADER_NOT_READY,
+                            true,
+                            null,
+                            "This replica has not applied the shard's first entry yet"));
             inFlight.decided();
             return;
         }
@@ -239,7 +244,7 @@ public final class ShardBatcher {
         return inFlight.writes;
     }
 
-    /** Called once per submitted entry, on whatever thread learned of its fate. */
+    /** Called once per submitted entry, on the thread that learned its outcome. */
     private void entryDecided(InFlight inFlight, @Nullable EntryOutcome outcome, @Nullable Throwable error) {
         if (outcome != null && outcome.operations().size() == inFlight.writes.size()) {
             completeEntry(inFlight, outcome);
@@ -254,10 +259,9 @@ public final class ShardBatcher {
     private void completeEntry(InFlight inFlight, EntryOutcome outcome) {
         List<PendingWrite> writes = inFlight.writes;
         synchronized (lock) {
-            // Counted before any caller hears of its result: what comes afterwards is the callers' next round.
+            // Count before any caller sees its result: writes that arrive later belong to the callers' next round.
             long now = clock.nanos();
-            gathering =
-                    LingerPolicy.afterEntry(writes.size(), waiting.size(), now - inFlight.proposedNanos, limits, now);
+            linger = LingerPolicy.afterEntry(writes.size(), waiting.size(), now - inFlight.proposedNanos, limits, now);
             writes.forEach(waiting::forget);
         }
         FanOut.complete(writes, outcome);
@@ -267,16 +271,16 @@ public final class ShardBatcher {
         List<PendingWrite> refused = new ArrayList<>(inFlight.writes);
         List<PendingWrite> behind = List.of();
         synchronized (lock) {
-            gathering = LingerPolicy.eager(clock.nanos());
+            linger = LingerPolicy.eager(clock.nanos());
             refused.forEach(waiting::forget);
-            if (refusal.notProposed() && refusal.code() == ErrorCode.NOT_LEADER) {
-                // Whatever waits would be refused the same way, one entry after the other.
+            if (refusal.notAppended() && refusal.code() == ErrorCode.NOT_LEADER) {
+                // The queued writes would be rejected in the same way, one entry after another.
                 behind = waiting.removeIf(write -> true);
             }
         }
-        ErrorCode code = refusal.notProposed() ? refusal.code() : ErrorCode.ATTEMPT_IN_DOUBT;
+        ErrorCode code = refusal.notAppended() ? refusal.code() : ErrorCode.ATTEMPT_IN_DOUBT;
         String sentence = String.valueOf(refusal.getMessage());
-        FanOut.refuse(refused, code, refusal.notProposed(), refusal.leaderHint(), sentence);
+        FanOut.refuse(refused, code, refusal.notAppended(), refusal.leaderHint(), sentence);
         FanOut.refuse(behind, refusal.code(), true, refusal.leaderHint(), sentence);
     }
 
@@ -305,9 +309,44 @@ public final class ShardBatcher {
                     ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED,
                     true,
                     null,
-                    "The request's budget ended before shard " + replica.shard() + " took it");
+                    "The request's deadline passed before it was proposed to shard " + replica.shard());
         }
     }
 
     private record Refusal(ErrorCode code, String sentence) {}
+
+    /**
+     * The entry that has been taken from the queue and has no outcome yet.
+     *
+     * <p>The outcome may arrive while the call that submitted the entry is still on the stack, or later on another thread.
+     * Whichever of the two events (outcome delivered, submitting call returned) happens second continues with the next
+     * entry. A series of entries that are all rejected immediately is therefore handled in a loop, not by recursion.
+     */
+    private static final class InFlight {
+        /** Writes of the entry, in its order; changed only before it is submitted. */
+        final List<PendingWrite> writes;
+
+        /** When the entry was submitted; written before that, read when it is decided. */
+        long proposedNanos;
+
+        private final AtomicInteger events = new AtomicInteger();
+
+        InFlight(List<PendingWrite> writes) {
+            this.writes = writes;
+        }
+
+        /** All writes have been answered. Returns whether the caller must continue with the next entry. */
+        boolean decided() {
+            return isSecondEvent();
+        }
+
+        /** The submitting call has returned. Returns whether the caller must continue with the next entry. */
+        boolean startReturned() {
+            return isSecondEvent();
+        }
+
+        private boolean isSecondEvent() {
+            return events.incrementAndGet() == 2;
+        }
+    }
 }

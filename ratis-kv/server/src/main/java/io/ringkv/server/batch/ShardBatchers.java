@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * The batchers of a server, one per replica that was written to. Thread-safe.
+ * Holds a server's batchers, one for each replica that has received writes. Thread-safe.
  *
- * <p>{@link #sweep} is to be called every few hundred milliseconds.
+ * <p>{@link #sweep} must be called every few hundred milliseconds.
  */
 public final class ShardBatchers {
     private final BatchLimits limits;
@@ -30,7 +30,7 @@ public final class ShardBatchers {
         this.metrics = metrics;
     }
 
-    /** The batcher of this very replica; a former replica of the group loses its own. */
+    /** Returns the batcher of this replica instance, closing the batcher of an earlier replica of the same group. */
     public ShardBatcher of(ShardReplica replica) {
         ShardBatcher batcher = batchers.get(replica.group());
         return batcher != null && batcher.replica() == replica ? batcher : replace(replica);
@@ -49,12 +49,12 @@ public final class ShardBatchers {
         return fresh;
     }
 
-    /** Writes that wait at all batchers. */
+    /** Number of queued writes in all batchers. */
     public int waiting() {
         return batchers.values().stream().mapToInt(ShardBatcher::waiting).sum();
     }
 
-    /** Answers writes whose budget ended in a queue, and drops batchers whose replica is gone. */
+    /** Rejects queued writes whose deadline has passed, and drops batchers whose replica is gone. */
     public void sweep(ReplicaHost host) {
         batchers.forEach((group, batcher) -> {
             if (host.replica(group) == batcher.replica()) {
@@ -65,15 +65,16 @@ public final class ShardBatchers {
         });
     }
 
-    /** Refuses all that waits. */
+    /** Rejects all queued writes. */
     public void close() {
         batchers.values()
-                .forEach(batcher -> batcher.close(ErrorCode.SHUTTING_DOWN, "The server stops and took no more writes"));
+                .forEach(batcher -> batcher.close(
+                        ErrorCode.SHUTTING_DOWN, "The server is shutting down and accepts no more writes"));
     }
 
     private static void retire(ShardBatcher batcher) {
         batcher.close(
                 ErrorCode.UNAVAILABLE,
-                "The replica of shard " + batcher.replica().shard() + " was closed here");
+                "The replica of shard " + batcher.replica().shard() + " was closed on this server");
     }
 }

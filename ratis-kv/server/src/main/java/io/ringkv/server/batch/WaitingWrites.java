@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The writes of one shard that wait, within bounds, and the memory of which operations wait or are in flight, by which a
- * second arrival of one is recognised. Guarded by its batcher's lock.
+ * The bounded write queue of one shard, with an index of queued and in-flight operations for detecting duplicates.
+ * Guarded by the batcher's lock.
  */
 final class WaitingWrites {
     private final ShardId shard;
@@ -34,7 +34,7 @@ final class WaitingWrites {
         return queue.bytes();
     }
 
-    /** Lets the write join one that is the same, if there is one. */
+    /** Attaches the write to an identical queued or in-flight one; returns false if there is none. */
     boolean join(PendingWrite write) {
         WriteOperation operation = write.operation();
         PendingWrite first = operation.hasIdentity() ? known.get(operation.identity()) : null;
@@ -45,19 +45,19 @@ final class WaitingWrites {
         return true;
     }
 
-    /** Why there is no room for the write, as a sentence; null when there is. */
+    /** Returns a message that explains why the write does not fit into the queue, or null if it fits. */
     @Nullable
     String checkRoom(PendingWrite write) {
         int bytes = write.bytes();
         if (queue.size() >= limits.queueOperationsMax()) {
-            return full(queue.size() + " operations wait", limits.queueOperationsMax());
+            return full(queue.size() + " operations are queued", limits.queueOperationsMax());
         }
         if (queue.bytes() + bytes > limits.queueBytesMax() && queue.size() > 0) {
-            return full(queue.bytes() + " bytes wait", limits.queueBytesMax());
+            return full(queue.bytes() + " bytes are queued", limits.queueBytesMax());
         }
         long ofClient = queue.bytesOf(write.client());
         if (ofClient + bytes > limits.clientBytesMax() && ofClient > 0) {
-            return full(ofClient + " bytes of this client wait", limits.clientBytesMax());
+            return full(ofClient + " bytes of this client are queued", limits.clientBytesMax());
         }
         return null;
     }
@@ -73,7 +73,7 @@ final class WaitingWrites {
         queue.add(write.client(), write);
     }
 
-    /** Takes out the writes of the next entry; they stay known until they are forgotten. */
+    /** Removes the writes of the next entry from the queue. They stay in the duplicate index until {@link #forget}. */
     List<PendingWrite> takeEntry() {
         List<PendingWrite> entry = new ArrayList<>(Math.min(queue.size(), limits.entryOperationsMax()));
         long bytes = 0;
@@ -96,7 +96,7 @@ final class WaitingWrites {
         return removed;
     }
 
-    /** The write is about to be answered: an arrival from now on is a new one. */
+    /** Removes a write that is about to be answered from the duplicate index; a later retry counts as a new write. */
     void forget(PendingWrite write) {
         if (write.operation().hasIdentity()) {
             known.remove(write.operation().identity(), write);

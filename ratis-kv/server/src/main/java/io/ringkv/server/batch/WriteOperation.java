@@ -55,7 +55,7 @@ public record WriteOperation(
         return type.isWrite();
     }
 
-    /** What retries of this operation have in common. */
+    /** The identity that all retries of this operation share. */
     Identity identity() {
         return client == null
                 ? new Identity(0, session, sequence)
@@ -63,8 +63,8 @@ public record WriteOperation(
     }
 
     /**
-     * Who sent it (a session, or a client whose session is not known yet) and its number there. A session id stands in the
-     * low half; a random client id that looks like one is as unlikely as two equal client ids.
+     * The sender (a session, or a client whose session is not known yet) and the sequence number. A session id is
+     * stored in the low half; a random client id is as unlikely to collide with it as with another client id.
      */
     record Identity(long high, long low, long sequence) {}
 }

@@ -1,8 +1,8 @@
 package io.ringkv.server.engine;
 
 /**
- * This replica met something that must not happen (a damaged entry, an unknown operation type, a store error). The
- * replica stops serving at this position with a named reason; the exception never reaches Ratis.
+ * Thrown when a replica hits a fatal error, such as a corrupt entry, an unknown operation type or a store error. The
+ * replica stops serving at this log position and reports the reason; the exception never reaches Ratis.
  */
 public final class EngineFailedException extends Exception {
     private static final long serialVersionUID = 1L;

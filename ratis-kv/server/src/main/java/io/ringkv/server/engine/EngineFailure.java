@@ -7,15 +7,15 @@ import io.ringkv.server.storage.snapshot.StateDamagedException;
 import java.io.IOException;
 
 /**
- * Why an engine has failed.
+ * The cause of an engine's failure.
  *
- * @param reason for people
- * @param isDamage it is the fault of the store or of its disk, not of the log: a state that is made anew from snapshot and log
- *     would be whole
+ * @param reason human-readable description
+ * @param isDamage whether the store or its disk is at fault rather than the log, so that rebuilding the state from
+ *     snapshot and log would fix it
  */
 record EngineFailure(String reason, boolean isDamage) {
 
-    /** The failure that an unexpected error comes to. MapDB reports damage by exceptions and errors alike. */
+    /** Classifies an unexpected error. MapDB reports corruption through both exceptions and errors. */
     static EngineFailure of(ShardId shard, Position position, Throwable cause) {
         String text = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
         boolean isDamage = false;

@@ -3,13 +3,13 @@ package io.ringkv.server.engine;
 /**
  * Limits of a replica's engine.
  *
- * @param overlayMaxBytes most heap that writes during a snapshot may take. When they reach it, applying waits until the
- *     snapshot is written rather than fill the memory. Too small: stalls under load. Too big: that much heap, for one
- *     replica at a time
- * @param drainRecords most records moved from the overlay into the store at a time, which is how much an apply may be delayed
- *     by it. Too small: draining lasts long. Too big: applies stall
- * @param closeTimeoutMillis longest wait for readers and a running snapshot when closing; after it the store is left to be
- *     rebuilt
+ * @param overlayMaxBytes maximum heap for writes made during a snapshot. At the limit, applying waits until the
+ *     snapshot is written. A small value causes stalls under load; a large one costs that much heap, for one replica at
+ *     a time
+ * @param drainRecords maximum number of records moved from the overlay into the store in one step, which bounds the
+ *     delay of an apply. A small value prolongs draining; a large one stalls applies
+ * @param closeTimeoutMillis how long closing waits for readers and a running snapshot; after a timeout the store is
+ *     rebuilt at the next start
  */
 public record EngineSettings(long overlayMaxBytes, int drainRecords, long closeTimeoutMillis) {
 
@@ -18,7 +18,7 @@ public record EngineSettings(long overlayMaxBytes, int drainRecords, long closeT
 
     private static final int HEAP_PER_OVERLAY = 8;
 
-    /** The same for a process with so much heap: the overlay takes an eighth of it at most. */
+    /** Returns a copy whose overlay is limited to an eighth of the given heap size. */
     public EngineSettings forHeap(long heapMaxBytes) {
         long overlay = Math.max(1, Math.min(overlayMaxBytes, heapMaxBytes / HEAP_PER_OVERLAY));
         return new EngineSettings(overlay, drainRecords, closeTimeoutMillis);

@@ -6,8 +6,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records from the writer's side: a store, and above it an overlay from when a snapshot begins until its writes are all
- * in the store. Used under the engine's lock only.
+ * The writer's view of the records: a store, plus an overlay from the start of a snapshot until the writes made during
+ * it have been drained into the store. Used only under the engine's lock.
  */
 final class LayeredStore implements RecordSource {
 
@@ -38,7 +38,7 @@ final class LayeredStore implements RecordSource {
         return ChangeSet.isTombstone(found) ? null : found;
     }
 
-    /** Takes the changes of an entry, which are visible as pending until this returns. */
+    /** Writes the changes of an entry. Readers see them as pending changes until this returns. */
     void write(ChangeSet changes) {
         Overlay above = overlay;
         if (above != null && !draining) {
@@ -48,26 +48,26 @@ final class LayeredStore implements RecordSource {
         changes.forEach((key, record) -> {
             Overlay.write(base.store(), key, record);
             if (above != null) {
-                // Else draining would bring the older record back.
+                // Otherwise draining would restore the older record.
                 above.replace(key, record);
             }
         });
     }
 
-    /** From now on the store stands still and writes go to an overlay. */
+    /** Freezes the store: from now on, writes go to an overlay. */
     void freeze() {
         if (overlay != null) {
-            throw new IllegalStateException("The store is frozen already.");
+            throw new IllegalStateException("The store is already frozen.");
         }
         overlay = new Overlay();
         draining = false;
     }
 
     /**
-     * Replaces the frozen store by another one with the same records. A reader that still uses the former one misses nothing: what
-     * was written since is in the overlay, which keeps its records while they are moved down.
+     * Replaces the frozen store with another that holds the same records. A reader that still uses the old store misses
+     * nothing: newer writes are in the overlay, which keeps its records while they are drained.
      *
-     * @return the former store, to be discarded when nobody can come upon it any more
+     * @return the old store, to be discarded once no reader can reach it
      */
     StoreHandle exchangeBase(StoreHandle same) {
         StoreHandle former = base;
@@ -75,7 +75,7 @@ final class LayeredStore implements RecordSource {
         return former;
     }
 
-    /** The store may change again; the overlay is to be moved into it. */
+    /** Unfreezes the store and starts draining the overlay into it. */
     void beginDraining() {
         draining = overlay != null;
     }
@@ -84,7 +84,7 @@ final class LayeredStore implements RecordSource {
         return draining;
     }
 
-    /** Heap taken by writes while the store stands still. */
+    /** Heap used by writes made while the store is frozen. */
     long frozenBytes() {
         Overlay above = overlay;
         return above == null || draining ? 0 : above.bytes();
@@ -105,10 +105,10 @@ final class LayeredStore implements RecordSource {
     }
 
     /**
-     * Moves all of the overlay into the store and closes it, to be opened again as it is.
+     * Drains the whole overlay and closes the store cleanly, so that it can be reopened.
      *
-     * @return false if a reader did not leave in time. To close it then would unmap memory under that reader; it is rebuilt at the
-     *     next start
+     * @return false if a reader did not finish in time. Closing would unmap memory that the reader uses, so the store
+     *     is rebuilt at the next start instead
      */
     boolean closeClean(long timeoutMillis) throws IOException {
         try {

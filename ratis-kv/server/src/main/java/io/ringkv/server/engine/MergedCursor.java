@@ -9,7 +9,8 @@ import java.util.NavigableMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Walks over a view in key order: pending changes before overlay before store, removed keys left out. One thread.
+ * Iterates over a view in key order. Pending changes take precedence over the overlay, and the overlay over the store;
+ * deleted keys are skipped. Not thread-safe.
  */
 final class MergedCursor implements StoreCursor {
 

@@ -10,17 +10,17 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes that came while a snapshot was streaming from the store, kept on the heap so that the store stands still: newest
- * record or tombstone of each key. What is here hides what the store has under the same key.
+ * Buffers writes on the heap while a snapshot is streamed from the frozen store. It holds the latest record or
+ * tombstone of each key, and shadows the store's record for that key.
  *
- * <p>Afterwards it is drained into the store in slices. It stays complete until the last slice, so that a reader who looks
- * here first and into the store second never falls between the two; then it is dropped as a whole.
+ * <p>After the snapshot it is drained into the store in slices. It keeps all its records until the last slice and is
+ * then dropped as a whole, so a reader that checks the overlay first and the store second never misses a key.
  *
- * <p>One writer, who holds the engine's lock; any number of readers.
+ * <p>One writer, which holds the engine's lock, and any number of readers.
  */
 final class Overlay {
 
-    /** What a record costs besides its own bytes: node, arrays, index. A guess on the safe side. */
+    /** Conservative estimate of the heap overhead per record: node, arrays and index. */
     private static final int RECORD_OVERHEAD_BYTES = 128;
 
     private final ConcurrentSkipListMap<byte[], byte[]> records = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
@@ -37,19 +37,19 @@ final class Overlay {
         return records;
     }
 
-    /** Heap the overlay takes, about. */
+    /** Approximate heap usage. */
     long bytes() {
         return bytes;
     }
 
-    /** Takes a write instead of the store. */
+    /** Buffers a write. */
     void put(byte[] key, byte[] recordOrTombstone) {
         byte[] old = records.put(key, recordOrTombstone);
         bytes += recordOrTombstone.length;
         bytes += old == null ? key.length + RECORD_OVERHEAD_BYTES : -old.length;
     }
 
-    /** Keeps up with a write that went into the store, if the key is here. */
+    /** Mirrors a write that went directly to the store, if the overlay has the key. */
     void replace(byte[] key, byte[] recordOrTombstone) {
         records.replace(key, recordOrTombstone);
     }

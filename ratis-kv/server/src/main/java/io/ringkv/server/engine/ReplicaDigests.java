@@ -4,16 +4,16 @@ import io.ringkv.server.shard.Digest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Digests of one replica's state, to be compared with those of the others: at the same index all must be equal. Replicas
- * under load are hardly ever seen at the same index, hence the mark.
+ * Digests of one replica's state for consistency checks: all replicas must have the same digest at the same index.
+ * Replicas under load are rarely observed at the same index, so each also keeps a digest at a common mark.
  *
- * @param applied after the last applied entry
- * @param mark after the newest entry whose index is a multiple of {@link #MARK_EVERY}; null if none was passed since the
- *     state was opened or loaded
+ * @param applied digest after the last applied entry
+ * @param mark digest after the latest entry whose index is a multiple of {@link #MARK_EVERY}; null if no such entry has
+ *     been passed since the state was opened or loaded
  */
 public record ReplicaDigests(At applied, @Nullable At mark) {
 
-    /** Marks are so many entries apart. All replicas must agree on it, so it is no setting. */
+    /** Distance between marks, in entries. It is not configurable, because all replicas must agree on it. */
     public static final long MARK_EVERY = 1_024;
 
     /** A digest of the state after all entries up to and including an index. */

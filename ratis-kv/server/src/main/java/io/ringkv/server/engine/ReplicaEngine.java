@@ -24,15 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The engine of one replica: the pure state machine over a store that is a cache of log and snapshots.
+ * The engine of one replica: runs the pure state machine over a store that is a cache of the log and snapshots.
  *
- * <p>One lock orders applying, pausing, loading, draining and closing; it is fair, so that an apply waits for one slice of
- * draining at most. Readers never take it.
+ * <p>One lock serializes applying, pausing, loading, draining and closing. It is fair, so an apply waits for at most
+ * one slice of draining. Readers never take it.
  *
- * <p>A snapshot is written while applying goes on: at its beginning the store is frozen and writes go to an overlay on the
- * heap; a background thread streams the store; then the overlay is moved into the store in slices, by the background thread
- * and on the way by applies. If the overlay outgrows its limit, applying waits for the stream: that is back-pressure on this
- * shard, and better than to end the process for lack of memory.
+ * <p>Applying continues while a snapshot is written: the store is frozen, writes go to an overlay on the heap, and a
+ * background thread streams the store. Afterwards the background thread and the applies drain the overlay into the
+ * store in slices. If the overlay exceeds its limit, applying waits for the snapshot: back-pressure on one shard is
+ * better than running out of memory.
  */
 final class ReplicaEngine implements ShardEngine {
 
@@ -98,7 +98,7 @@ final class ReplicaEngine implements ShardEngine {
                 return null;
             }
             try {
-                lookAfterSnapshot();
+                advanceSnapshot();
                 snapshots.waitForRoom(layers);
                 markChanged();
                 ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry));
@@ -126,7 +126,7 @@ final class ReplicaEngine implements ShardEngine {
                 return;
             }
             try {
-                lookAfterSnapshot();
+                advanceSnapshot();
                 visible.publish(view(position, ChangeSet.EMPTY));
             } catch (Throwable unexpected) {
                 throw fail(position, unexpected);
@@ -136,7 +136,7 @@ final class ReplicaEngine implements ShardEngine {
         }
     }
 
-    /** Before the first change after opening: a crash from here on must not find a marker. */
+    /** Removes the clean marker before the first change after opening, so that a crash cannot leave it behind. */
     private void markChanged() throws IOException {
         try (Uninterrupted unused = new Uninterrupted()) {
             directory.removeMarker();
@@ -149,7 +149,7 @@ final class ReplicaEngine implements ShardEngine {
         try {
             checkServing();
             try {
-                lookAfterSnapshot();
+                advanceSnapshot();
                 SnapshotFile newest = snapshots.takeFinished();
                 ShardMeta meta = state.meta();
                 if (newest == null && meta != null && snapshots.tryBegin(layers, state.dataBytes())) {
@@ -189,29 +189,29 @@ final class ReplicaEngine implements ShardEngine {
                 state.digest());
     }
 
-    private void lookAfterSnapshot() throws EngineFailedException {
-        if (snapshots.goOn(layers)) {
+    private void advanceSnapshot() throws EngineFailedException {
+        if (snapshots.advance(layers)) {
             visible.rearrange(view(visible.position(), ChangeSet.EMPTY));
             snapshots.rearranged();
         }
     }
 
     /**
-     * Goes on draining when no entries come any more. Never waits for long: the same thread writes the snapshots of other shards,
-     * whose applies may wait for them.
+     * Continues draining when no more entries arrive. Never blocks for long: the same thread writes the snapshots of
+     * other shards, whose applies may be waiting for them.
      */
     private void drainInBackground() {
         boolean more = true;
-        // The next snapshot waits for this very thread.
-        while (more && !isOver() && snapshots.awaitEnd(0)) {
+        // The next snapshot needs this thread, so do not wait for it.
+        while (more && !isStopped() && snapshots.awaitEnd(0)) {
             if (!lock.tryLock()) {
                 LockSupport.parkNanos(DRAIN_PAUSE_NANOS);
                 continue;
             }
             try {
-                more = !isOver();
+                more = !isStopped();
                 if (more) {
-                    lookAfterSnapshot();
+                    advanceSnapshot();
                     more = layers.isDraining();
                 }
             } catch (Throwable unexpected) {
@@ -222,7 +222,7 @@ final class ReplicaEngine implements ShardEngine {
         }
     }
 
-    private boolean isOver() {
+    private boolean isStopped() {
         return paused || closed || failure.get() != null;
     }
 
@@ -260,7 +260,7 @@ final class ReplicaEngine implements ShardEngine {
         }
     }
 
-    /** Puts the state of a snapshot, or when that fails an empty one, in the place of the present state. */
+    /** Replaces the current state with that of a snapshot or, if loading fails, with an empty state. */
     private void replaceBy(SnapshotFile snapshot) throws IOException {
         Path file = directory.newStoreFile();
         try {
@@ -273,7 +273,7 @@ final class ReplicaEngine implements ShardEngine {
         }
     }
 
-    /** What was here before must not be taken for the state that was to be loaded. */
+    /** Drops the old state, so that it cannot be mistaken for the one that failed to load. */
     private void becomeEmpty(Throwable cause) {
         Path file = directory.newStoreFile();
         try {
@@ -365,7 +365,9 @@ final class ReplicaEngine implements ShardEngine {
             return;
         }
         if (!layers.closeClean(services.settings().closeTimeoutMillis()) || failure.get() != null) {
-            LOG.warn("event=close-not-clean shard={} cause=\"a reader stayed, or found damage\"", identity.shard());
+            LOG.warn(
+                    "event=close-not-clean shard={} cause=\"a reader did not finish in time, or found corruption\"",
+                    identity.shard());
             return;
         }
         directory.writeMarker(services.bootId(), visible.position(), base.file(), state, configuration);

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Makes the engines of a server. Thread-safe. */
+/** Creates the engines of a server. Thread-safe. */
 public final class ReplicaEngines implements ShardEngines {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaEngines.class);
@@ -24,29 +24,29 @@ public final class ReplicaEngines implements ShardEngines {
     private final Services services;
 
     /**
-     * What all engines of a server share.
+     * Services shared by all engines of a server.
      *
-     * @param stores where records are kept
-     * @param background writes snapshots; one thread is enough for all engines. Its tasks end by themselves, soon after an
-     *     engine is closed
-     * @param permit lets one snapshot be written at a time
-     * @param settings limits
-     * @param bootId boot of this host, for the clean marker
+     * @param stores creates the stores
+     * @param background writes snapshots; one thread is enough for all engines. An engine's tasks end soon after it is
+     *     closed
+     * @param permit allows one snapshot to be written at a time
+     * @param settings engine limits
+     * @param bootId the host's boot id, for the clean marker
      */
     public record Services(
             StoreProvider stores, Executor background, SnapshotPermit permit, EngineSettings settings, String bootId) {
 
-        /** A store to be shared. */
+        /** Wraps a store in a reference-counted handle. */
         StoreHandle handle(ShardStore store, Path file) {
             return new StoreHandle(store, file, background);
         }
     }
 
     /**
-     * Which replica an engine is of.
+     * Identifies an engine's replica.
      *
-     * @param shard number of the shard
-     * @param incarnation which life of it
+     * @param shard the shard
+     * @param incarnation the shard's incarnation
      */
     record Identity(ShardId shard, int incarnation) {}
 
@@ -71,7 +71,7 @@ public final class ReplicaEngines implements ShardEngines {
         return new ReplicaEngine(identity, services, files, store, Position.NONE, new ShardState(), new byte[0]);
     }
 
-    /** The engine as it was closed, when that can be believed; else null. */
+    /** Reopens a cleanly closed engine; returns null if its files cannot be trusted. */
     private @Nullable ReplicaEngine openKept(Identity identity, ReplicaDirectory files, Predicate<Position> known)
             throws IOException {
         CleanMarker marker = services.stores().keepsContents() ? files.readMarker() : null;

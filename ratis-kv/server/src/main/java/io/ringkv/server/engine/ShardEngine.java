@@ -8,17 +8,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of one shard replica, free of Raft: applies log entries in order, serves reads, writes and loads
- * snapshots.
+ * The state machine of one shard replica, independent of Raft: applies log entries in order, serves reads, writes and
+ * loads snapshots.
  *
  * <p>Contract
  *
  * <ul>
  *   <li>The position is part of the state: after a restart the state may lack a suffix of what was applied (the log
- *       replays it), never a middle. Entries at or below the applied position are ignored.
+ *       replays it), but never has a gap. Entries at or below the applied position are ignored.
  *   <li>Same entries, same state, byte for byte, on every replica: no clock, no randomness, no hash order.
- *   <li>A refused condition is an outcome. Anything unexpected is {@link EngineFailedException}; from then on the
- *       engine answers nothing but its failure.
+ *   <li>A failed condition is a normal outcome. Anything unexpected is {@link EngineFailedException}; from then on
+ *       every call reports that failure.
  *   <li>{@link #apply}, {@link #advance}, {@link #pollSnapshot}, {@link #pause}, {@link #load} are called by one thread
  *       at a time (Ratis' state machine updater); {@link #reader()} by any.
  * </ul>
@@ -33,37 +33,40 @@ public interface ShardEngine extends AutoCloseable {
     /**
      * Applies one entry of the log, all of it or, on failure, nothing.
      *
-     * @param position where the entry stands; ignored (null is returned) when not above {@link #applied()}
+     * @param position the entry's log position; ignored (null is returned) when not above {@link #applied()}
      * @param entry the entry, format in docs/formats.md; only valid during the call
      */
     @Nullable
     EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException;
 
-    /** Notes that the log went on by an entry that is none of ours (configuration, metadata). */
+    /** Advances past a log entry that is internal to Raft (a configuration or metadata entry). */
     void advance(Position position) throws EngineFailedException;
 
     /**
-     * Begins a snapshot of the present state, or continues with one under way. Cheap: the writing happens on another
-     * thread while applies go on.
+     * Starts a snapshot of the current state, or checks on the running one. Cheap: another thread writes the file while
+     * applying continues.
      *
-     * @param directory where the file is to appear, complete, checked and durable, under its final name
-     * @return the newest finished snapshot since the last call, or null when there is none (yet)
-     * @throws IOException if the disk did not take the last one; nothing is begun then
+     * @param directory where the file appears under its final name, once it is complete, verified and durable
+     * @return the latest snapshot finished since the last call, or null if there is none
+     * @throws IOException if the last snapshot could not be written; no new one is started in that case
      */
     @Nullable
     SnapshotFile pollSnapshot(Path directory) throws IOException, EngineFailedException;
 
-    /** Ends a snapshot under way soon, without a file. By any thread; never waits. */
+    /** Cancels the running snapshot, leaving no file. Never blocks; may be called from any thread. */
     default void giveUpSnapshot() {}
 
-    /** Whether applying waits for the end of a snapshot, because too much was written since it was begun. By any thread. */
+    /**
+     * Whether applying is blocked until the running snapshot ends, because too much has been written since it started.
+     * May be called from any thread.
+     */
     default boolean isHeldUp() {
         return false;
     }
 
     /**
-     * Stops reads and applies, because the state is to be replaced or not needed any more. Followed by {@link #load} or {@link
-     * #close}; what is closed now is not kept for the next open.
+     * Stops reads and applies, because the state is about to be replaced or is no longer needed. Must be followed by
+     * {@link #load} or {@link #close}; a state that is closed while paused is not kept for the next open.
      */
     void pause();
 
@@ -74,18 +77,18 @@ public interface ShardEngine extends AutoCloseable {
     void load(SnapshotFile snapshot) throws IOException, EngineFailedException;
 
     /**
-     * Sessions that are idle beyond their limit at this shard time, ordered by id. Called by whoever applies, or while
-     * nobody does.
+     * Returns the sessions that have exceeded their idle limit at this shard time, ordered by id. Called by the apply
+     * thread, or while no entry is being applied.
      *
-     * @param limit most sessions to return
+     * @param limit maximum number of sessions to return
      */
     List<Long> idleSessions(long shardTimeMillis, int limit);
 
     /**
-     * Notes the voters in force from now on, so that snapshots carry them. Called by whoever applies, before the entry that
-     * changes them is passed by {@link #advance}.
+     * Records the current Raft configuration for inclusion in snapshots. Called by the apply thread before it passes
+     * the configuration entry to {@link #advance}.
      *
-     * @param configuration opaque bytes, to be given back with a snapshot
+     * @param configuration opaque bytes that are stored with each snapshot
      */
     void configure(byte[] configuration);
 
@@ -99,12 +102,17 @@ public interface ShardEngine extends AutoCloseable {
     @Nullable
     String failure();
 
-    /** Whether it failed because what its store holds is damaged: made anew from snapshot and log it would be whole. */
+    /**
+     * Whether the engine failed because its store is corrupt, so that rebuilding it from snapshot and log would help.
+     */
     default boolean isDamaged() {
         return false;
     }
 
-    /** Closes in good order: the next open with unchanged files needs no snapshot. Never throws; logs what failed. */
+    /**
+     * Closes cleanly, so that the next open needs no snapshot if the files are unchanged. Never throws; failures are
+     * logged.
+     */
     @Override
     void close();
 }

@@ -5,8 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of one replica's applied state. Says nothing about how fresh that state is: linearizable reads pass the
- * barrier first.
+ * Reads one replica's applied state. It gives no freshness guarantee: linearizable reads pass the barrier first.
  *
  * <p>Threading: any number of threads, at the same time as apply. Invariant: a read sees every entry as a whole or not
  * at all, and two reads, one after the other, never go back in time. One call (a page, a multi-get) is one state.
@@ -21,8 +20,8 @@ public interface ShardReader {
     /**
      * Records of several keys in the order asked for, null where there is none, from one state.
      *
-     * @param byteLimit most bytes of keys and values together: a thousand keys could name a gigabyte
-     * @return null when the records found are more than one and take more bytes
+     * @param byteLimit maximum total size of keys and values; a thousand keys could otherwise return a gigabyte
+     * @return null if more than one record is found and they exceed the limit
      */
     @Nullable
     List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit);

@@ -12,9 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The course of one engine's snapshots: none → being written while the store stands still → its writes being drained → none.
+ * Tracks the snapshot phases of one engine: idle, writing from the frozen store, draining the overlay, and idle again.
  *
- * <p>Used under the engine's lock, but for {@link #cancel}.
+ * <p>Used under the engine's lock, except for {@link #cancel}.
  */
 final class SnapshotCycle {
 
@@ -30,13 +30,13 @@ final class SnapshotCycle {
 
     private @Nullable SnapshotFile finished;
 
-    /** A store that was exchanged, while readers may still come upon it. */
+    /** A replaced store that readers may still reach. */
     private @Nullable StoreHandle former;
 
     /** Why the last snapshot was not written. */
     private @Nullable String refusal;
 
-    /** The last rebuild of the store was given up because writes waited for it; the next one is not. */
+    /** The last store rebuild was cancelled because it blocked writes, so the next one must not be. */
     private boolean isRebuildOwed;
 
     private volatile boolean heldUp;
@@ -48,10 +48,10 @@ final class SnapshotCycle {
     }
 
     /**
-     * Whether a new snapshot may begin as far as this engine is concerned; if so, takes the permit of the process.
+     * Takes the process-wide permit and returns true if this engine can start a snapshot.
      *
-     * @param bytes of the state to be written
-     * @throws IOException if the disk has no room for it
+     * @param bytes size of the state to be written
+     * @throws IOException if there is not enough disk space
      */
     boolean tryBegin(LayeredStore layers, long bytes) throws IOException {
         return task == null && layers.overlay() == null && services.permit().tryTake(bytes);
@@ -67,11 +67,11 @@ final class SnapshotCycle {
         if (!base.acquire()) {
             throw new IllegalStateException("The store in use was retired.");
         }
-        boolean isWornOut = base.isWornOut(contents.keys(), contents.dataBytes());
-        StoreRebuild rebuild = isWornOut && services.permit().allowsRebuild(contents.dataBytes())
+        boolean isFragmented = base.isFragmented(contents.keys(), contents.dataBytes());
+        StoreRebuild rebuild = isFragmented && services.permit().allowsRebuild(contents.dataBytes())
                 ? new StoreRebuild(identity, services, directory.newStoreFile())
                 : null;
-        SnapshotTask begun = new SnapshotTask(contents, base, outbox, rebuild, services.permit()::giveBack);
+        SnapshotTask begun = new SnapshotTask(contents, base, outbox, rebuild, services.permit()::release);
         layers.freeze();
         task = begun;
         try {
@@ -80,7 +80,7 @@ final class SnapshotCycle {
                 afterwards.run();
             });
         } catch (RejectedExecutionException | OutOfMemoryError e) {
-            // The process stops, or there is no memory for a thread at the moment.
+            // The process is shutting down, or there is currently no memory for a thread.
             begun.cancel();
         }
     }
@@ -88,10 +88,10 @@ final class SnapshotCycle {
     /**
      * Notices the end of a snapshot and moves a slice of the overlay into the store. Bounded work.
      *
-     * @return whether the layers are others by it: the overlay is gone, or the store below it was exchanged
-     * @throws EngineFailedException if the snapshot found the store damaged
+     * @return whether the layers have changed: the overlay is gone, or the store below it was replaced
+     * @throws EngineFailedException if the snapshot found the store corrupt
      */
-    boolean goOn(LayeredStore layers) throws EngineFailedException {
+    boolean advance(LayeredStore layers) throws EngineFailedException {
         SnapshotTask ended = task;
         if (ended != null && ended.isDone()) {
             task = null;
@@ -128,7 +128,10 @@ final class SnapshotCycle {
         }
     }
 
-    /** Waits for the snapshot when its overlay has outgrown its limit: the shard stands rather than the process falls. */
+    /**
+     * Waits for the snapshot if the overlay has exceeded its limit: stalling the shard is better than running out of
+     * memory.
+     */
     void waitForRoom(LayeredStore layers) {
         SnapshotTask writing = task;
         long limit = services.settings().overlayMaxBytes();
@@ -141,10 +144,9 @@ final class SnapshotCycle {
                 layers.frozenBytes(),
                 limit);
         heldUp = true;
-        // Gives up the rebuild of the store, so that writes wait less; but never twice in a row, else the store would
-        // grow for ever
+        // Cancel the store rebuild to shorten the wait, but never twice in a row, or the store would grow indefinitely
         // under steady writes.
-        isRebuildOwed = !isRebuildOwed && writing.hurry();
+        isRebuildOwed = !isRebuildOwed && writing.skipRebuild();
         while (!writing.await(WAIT_STEP_MILLIS)) {
             LOG.warn("event=apply-still-waits-for-snapshot shard={}", identity.shard());
         }
@@ -157,9 +159,9 @@ final class SnapshotCycle {
     }
 
     /**
-     * The newest snapshot that was not asked for yet, or null.
+     * Returns the latest finished snapshot that has not been returned yet, or null.
      *
-     * @throws IOException if the disk did not take the last one; once
+     * @throws IOException once, if the last snapshot could not be written
      */
     @Nullable
     SnapshotFile takeFinished() throws IOException {
@@ -173,7 +175,10 @@ final class SnapshotCycle {
         return newest;
     }
 
-    /** Ends the writing soon, without a file. Any thread, no lock: whoever holds it may be waiting for this very end. */
+    /**
+     * Cancels the running snapshot, leaving no file. Takes no lock, because the lock holder may be waiting for the
+     * snapshot to end. May be called from any thread.
+     */
     void cancel() {
         SnapshotTask writing = task;
         if (writing != null) {
@@ -181,19 +186,19 @@ final class SnapshotCycle {
         }
     }
 
-    /** Waits until nothing reads the store on behalf of a snapshot; false when the time is over before. */
+    /** Waits until no snapshot is reading the store; returns false on timeout. */
     boolean awaitEnd(long timeoutMillis) {
         SnapshotTask writing = task;
         return writing == null || writing.await(timeoutMillis);
     }
 
-    /** Whether a snapshot that has ended found the store damaged, and nobody has asked for that yet. */
+    /** Whether a finished snapshot found the store corrupt and {@link #advance} has not reported that yet. */
     boolean foundDamage() {
         SnapshotTask ended = task;
         return ended != null && ended.isDone() && ended.damage() != null;
     }
 
-    /** Has nothing to do with the store any more; a task under way ends by itself. */
+    /** Detaches from the store; a running task is cancelled and ends on its own. */
     void forget() {
         cancel();
         task = null;

@@ -18,7 +18,7 @@ public record SnapshotFile(Path path, Position position, long sizeBytes) {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFile.class);
 
-    /** Removes the file, which nobody wants. If that fails it goes when the replica is opened next. */
+    /** Deletes a file that is no longer needed. If that fails, the file is deleted when the replica is next opened. */
     void discard() {
         try {
             Files.deleteIfExists(path);

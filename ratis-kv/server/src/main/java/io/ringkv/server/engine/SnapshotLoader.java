@@ -19,8 +19,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a snapshot completely and rebuilds the state from it, or only looks whether that could be done. The digest is
- * recomputed from what was read. One thread, one snapshot.
+ * Reads a whole snapshot, either to rebuild the state or only to verify the file. The digest is recomputed from the
+ * data read. An instance serves one thread and one snapshot.
  */
 final class SnapshotLoader implements SnapshotVisitor {
 
@@ -54,10 +54,10 @@ final class SnapshotLoader implements SnapshotVisitor {
     }
 
     /**
-     * Rebuilds the state, unless it is told to stop.
+     * Rebuilds the state, unless it is cancelled.
      *
-     * @param cancelled asked for each record
-     * @throws CancellationException if it said yes
+     * @param cancelled checked for each record
+     * @throws CancellationException if it was cancelled
      */
     static Loaded load(
             ShardId shard,
@@ -92,8 +92,8 @@ final class SnapshotLoader implements SnapshotVisitor {
             if (header.shard() != shard.value() || header.incarnation() != incarnation) {
                 throw new SnapshotCorruptException(
                         snapshot.path(),
-                        "it is of shard " + header.shard() + ", incarnation " + header.incarnation() + ", not of shard "
-                                + shard + ", incarnation " + incarnation);
+                        "it belongs to shard " + header.shard() + ", incarnation " + header.incarnation()
+                                + ", not to shard " + shard + ", incarnation " + incarnation);
             }
             if (!header.position().equals(snapshot.position())) {
                 throw new SnapshotCorruptException(
@@ -125,7 +125,7 @@ final class SnapshotLoader implements SnapshotVisitor {
     @Override
     public void record(byte[] key, byte[] record) {
         if (cancelled.getAsBoolean()) {
-            throw new CancellationException("The state is no longer wanted.");
+            throw new CancellationException("Loading the snapshot was cancelled.");
         }
         state.countRecord(key, null, record);
         if (loader != null) {

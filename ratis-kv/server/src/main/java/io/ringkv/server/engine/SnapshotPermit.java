@@ -7,13 +7,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets one snapshot be written at a time in a process, because it takes a disk and a core; and none for which there may not
- * be room, because one that fails half-way takes from the log the space that it needs. Thread-safe.
+ * Allows one snapshot at a time per process, because writing one keeps a disk and a core busy. It also denies snapshots
+ * that may not fit on the disk, because one that fails halfway uses up space that the log needs. Thread-safe.
  */
 public final class SnapshotPermit {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotPermit.class);
 
-    /** Times the state: the snapshot, the store with what it wastes, and what is written meanwhile. */
+    /**
+     * Space needed for a rebuild, as a multiple of the state size: the snapshot, the store with its overhead, and
+     * concurrent writes.
+     */
     private static final int ROOM_FOR_REBUILD = 4;
 
     private final DiskSpace space;
@@ -21,15 +24,15 @@ public final class SnapshotPermit {
     private final AtomicBoolean taken = new AtomicBoolean();
     private volatile boolean waitsForRoom;
 
-    /** For a disk that nothing is known of. */
+    /** Creates a permit that does not check disk space. */
     public SnapshotPermit() {
         this(DiskSpace.UNKNOWN, 0);
     }
 
     /**
-     * For snapshots that are written to this disk.
+     * Creates a permit for snapshots written to this disk.
      *
-     * @param reserveBytes a snapshot leaves so much free
+     * @param reserveBytes free space that a snapshot must leave
      */
     public SnapshotPermit(DiskSpace space, long reserveBytes) {
         this.space = space;
@@ -37,17 +40,17 @@ public final class SnapshotPermit {
     }
 
     /**
-     * Takes the permit unless somebody has it. Never waits.
+     * Takes the permit if it is free. Never blocks.
      *
-     * @param bytes about as large as the snapshot will be
-     * @throws IOException if there is no room
+     * @param bytes estimated size of the snapshot
+     * @throws IOException if there is not enough disk space
      */
     boolean tryTake(long bytes) throws IOException {
         if (!taken.compareAndSet(false, true)) {
             return false;
         }
         if (!hasRoom(bytes)) {
-            giveBack();
+            release();
             throw new IOException("A snapshot of " + bytes + " bytes would leave less than " + reserveBytes
                     + " bytes free on the disk");
         }
@@ -60,7 +63,7 @@ public final class SnapshotPermit {
         if (room == waitsForRoom) {
             waitsForRoom = !room;
             if (room) {
-                LOG.info("event=snapshots-go-on freeBytes={}", free);
+                LOG.info("event=snapshots-resumed freeBytes={}", free);
             } else {
                 LOG.warn(
                         "event=snapshots-wait-for-space neededBytes={} freeBytes={} reserveBytes={}",
@@ -73,17 +76,17 @@ public final class SnapshotPermit {
     }
 
     /**
-     * Whether there is room for a store beside the snapshot, and more.
+     * Whether there is enough disk space to build a new store in addition to the snapshot.
      *
-     * @param bytes of the state
+     * @param bytes size of the state
      */
     boolean allowsRebuild(long bytes) {
         return space.totalBytes() == 0
                 || (!space.isReadOnly() && space.freeBytes() - ROOM_FOR_REBUILD * bytes >= reserveBytes);
     }
 
-    /** Gives it back. */
-    void giveBack() {
+    /** Releases the permit. */
+    void release() {
         taken.set(false);
     }
 }

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One snapshot being written on a background thread, from a store that stands still meanwhile. Ends in a file, in nothing
- * (cancelled, or the disk refused), or in the news that the store is damaged.
+ * Writes one snapshot from a frozen store, on a background thread. The outcome is a file, no file (the task was
+ * cancelled or the write failed), or the finding that the store is corrupt.
  *
- * <p>Thread-safe. The outcome may be asked for once {@link #isDone}.
+ * <p>Thread-safe. The outcome is available once {@link #isDone} returns true.
  */
 final class SnapshotTask implements Runnable {
 
@@ -37,7 +37,7 @@ final class SnapshotTask implements Runnable {
      * Prepares a snapshot.
      *
      * @param store acquired by the caller; released by the task
-     * @param rebuild makes another store out of the snapshot; null if none is wanted
+     * @param rebuild builds a new store from the snapshot; null if none is wanted
      * @param onEnd run once at the end, in any case, before the outcome can be seen
      */
     SnapshotTask(
@@ -76,7 +76,7 @@ final class SnapshotTask implements Runnable {
                 rebuild.run(snapshot);
             }
         } catch (CancellationException e) {
-            // Nobody wants it any more.
+            // Cancelled: there is nothing to report.
         } catch (IOException e) {
             refusal = e.toString();
         } catch (StateDamagedException | RuntimeException | AssertionError | InternalError e) {
@@ -92,7 +92,7 @@ final class SnapshotTask implements Runnable {
         onEnd.run();
         done.countDown();
         if (cancelled) {
-            // It may have been cancelled just now, when it did not look done.
+            // A concurrent cancel may have seen the task as not yet done, and left the file.
             discardWritten();
         }
     }
@@ -104,10 +104,10 @@ final class SnapshotTask implements Runnable {
         }
     }
 
-    /** Ends it soon, without a file; at once if it has not begun. */
+    /** Cancels the task, leaving no file. A task that has not started ends immediately. */
     void cancel() {
         cancelled = true;
-        boolean unused = hurry();
+        boolean unused = skipRebuild();
         if (begun.compareAndSet(false, true)) {
             end();
         } else if (isDone()) {
@@ -115,15 +115,15 @@ final class SnapshotTask implements Runnable {
         }
     }
 
-    /** Somebody waits for it: no other store is made. Returns whether one was to be. */
-    boolean hurry() {
+    /** Cancels the store rebuild so that the task ends sooner. Returns whether a rebuild was planned. */
+    boolean skipRebuild() {
         if (rebuild != null) {
-            rebuild.giveUp();
+            rebuild.cancel();
         }
         return rebuild != null;
     }
 
-    /** The store that was made out of the snapshot, for who asks first; null if there is none. */
+    /** Hands the rebuilt store to the first caller; null if there is none. */
     @Nullable
     StoreHandle takeRebuilt() {
         return rebuild == null ? null : rebuild.take();
@@ -133,24 +133,24 @@ final class SnapshotTask implements Runnable {
         return done.getCount() == 0;
     }
 
-    /** Waits until it is done; false when the time is over before. */
+    /** Waits until the task is done; returns false on timeout. */
     boolean await(long timeoutMillis) {
         return UninterruptibleWaits.forLatch(done, timeoutMillis);
     }
 
-    /** The file, for who asks first; null when there is none. */
+    /** Hands the file to the first caller; null if there is none. */
     @Nullable
     SnapshotFile takeWritten() {
         return written.getAndSet(null);
     }
 
-    /** Why the store is damaged; null when nothing speaks for it. */
+    /** The error that showed the store to be corrupt, or null. */
     @Nullable
     Throwable damage() {
         return damage;
     }
 
-    /** Why the disk did not take it; null when it did, or was not asked to. */
+    /** Why writing the file failed; null if it succeeded or was not attempted. */
     @Nullable
     String refusal() {
         return refusal;

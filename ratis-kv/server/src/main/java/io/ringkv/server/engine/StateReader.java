@@ -12,18 +12,23 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of the visible state. A read that meets damage fails the replica: what lies next to it cannot be trusted. */
+/**
+ * Serves reads from the visible state. A read that finds corruption fails the replica, because the rest of the store
+ * cannot be trusted either.
+ */
 final class StateReader implements ShardReader {
 
     private static final byte[] NO_VALUE = new byte[0];
 
-    /** A page of keys without values ends when so much was read for it. */
-    private static final long MOST_BYTES_READ = 8L << 20;
+    /** A keys-only page ends once this many bytes have been read for it. */
+    private static final long MAX_BYTES_READ = 8L << 20;
 
     private final VisibleState visible;
     private final Consumer<Throwable> onDamage;
 
-    /** @param onDamage told of errors of the store; called outside of all locks */
+    /**
+     * @param onDamage notified of store errors; called outside of all locks
+     */
     StateReader(VisibleState visible, Consumer<Throwable> onDamage) {
         this.visible = visible;
         this.onDamage = onDamage;
@@ -85,7 +90,7 @@ final class StateReader implements ShardReader {
                 break;
             }
             byte[] key = InternalKey.userKey(internalKey);
-            boolean isFull = records.size() >= range.limit() || bytes >= range.byteLimit() || read >= MOST_BYTES_READ;
+            boolean isFull = records.size() >= range.limit() || bytes >= range.byteLimit() || read >= MAX_BYTES_READ;
             if (isFull && !records.isEmpty()) {
                 next = key;
                 break;
@@ -119,7 +124,10 @@ final class StateReader implements ShardReader {
         return view;
     }
 
-    /** Turns an error of the store into the failure of the replica. MapDB reports damage by exceptions and errors alike. */
+    /**
+     * Turns an error of the store into the failure of the replica. MapDB reports corruption through both exceptions and
+     * errors.
+     */
     private <T extends @Nullable Object> T guarded(Supplier<T> read) {
         try {
             return read.get();

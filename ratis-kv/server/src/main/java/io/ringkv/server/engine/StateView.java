@@ -10,16 +10,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state after one entry, as readers see it: pending changes hide the overlay, the overlay hides the store.
  *
- * <p>This is how an entry becomes visible as a whole without anybody waiting: its changes are published as pending in one
- * step, moved down one by one while they hide the move, and dropped when all are there. What lies below may run ahead of the
- * view, so a read of more than one key must check that the view is still the newest (see {@link VisibleState}); a read of one
+ * <p>An entry thus becomes visible atomically and without blocking: its changes are published as pending in one step,
+ * written to the lower layers one by one, and dropped once all are written. The lower layers may run ahead of the view,
+ * so a read of more than one key must check that the view is still the newest (see {@link VisibleState}); a read of one
  * key need not.
  *
  * @param store records, to be acquired before use
  * @param overlay writes since a snapshot began, or null
  * @param pending changes of the newest entry while they are being moved
  * @param position last applied entry
- * @param meta the shard's meta, null before it began
+ * @param meta the shard's meta, null before its first entry
  * @param counts sizes
  */
 record StateView(

@@ -10,18 +10,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * A store with the number of those who use it. Its memory is unmapped only when nobody does, because a reader that touches
- * unmapped memory kills the process.
+ * A reference-counted store. Its memory is unmapped only when it has no users, because touching unmapped memory crashes
+ * the process.
  *
  * <p>Thread-safe.
  */
 final class StoreHandle {
 
-    private static final long MOST_FILE_PER_DATA = 4;
-    private static final long FILE_BYTES_LET_BE = 64L << 20;
+    private static final long MAX_FILE_TO_DATA_RATIO = 4;
+    private static final long TOLERATED_FILE_BYTES = 64L << 20;
 
-    /** A scan walks over what three million removed keys have left in about a second. */
-    private static final long REMOVED_LET_BE = 1_000_000;
+    /** Number of removed keys that is always tolerated. A scan skips the remains of three million in about a second. */
+    private static final long TOLERATED_REMOVALS = 1_000_000;
 
     private final ShardStore store;
     private final Path file;
@@ -33,17 +33,19 @@ final class StoreHandle {
     private final CountDownLatch unused = new CountDownLatch(1);
     private volatile boolean discarding;
 
-    /** Taken by the one who closes the store: the owner, or the last user of a store that is to be discarded. */
+    /** Set by the thread that closes the store: the owner, or the last user of a store that is being discarded. */
     private final AtomicBoolean closing = new AtomicBoolean();
 
-    /** @param background discards the store if others than its owner use it last: that takes long for a large file */
+    /**
+     * @param background discards the store if its last user is not the owner, because that is slow for a large file
+     */
     StoreHandle(ShardStore store, Path file, Executor background) {
         this.store = store;
         this.file = file;
         this.background = background;
     }
 
-    /** The store, for who has acquired the handle. */
+    /** The store; the caller must have acquired the handle. */
     ShardStore store() {
         return store;
     }
@@ -68,7 +70,7 @@ final class StoreHandle {
         return false;
     }
 
-    /** Ends to use the store. The last one out closes it. */
+    /** Releases the store. The last user closes it. */
     void release() {
         leave(this::discardInBackground);
     }
@@ -82,7 +84,7 @@ final class StoreHandle {
         }
     }
 
-    /** A reader may be on an event loop. */
+    /** Discards on another thread, because a reader may be running on an event loop. */
     private void discardInBackground() {
         try {
             background.execute(store::discard);
@@ -91,34 +93,34 @@ final class StoreHandle {
         }
     }
 
-    /** Whether a store that is closed in good order is to be opened again, and not to be made anew from a snapshot. */
+    /** Whether a cleanly closed store should be reopened rather than rebuilt from a snapshot. */
     boolean isWorthKeeping(StoreProvider stores, long keys, long dataBytes) {
-        return stores.keepsContents() && !isWornOut(keys, dataBytes);
+        return stores.keepsContents() && !isFragmented(keys, dataBytes);
     }
 
-    /** Whether the store is to be made anew while it is in use: scans walk over much that is gone, or it takes much more room. */
-    boolean isWornOut(long keys, long dataBytes) {
-        return store.removed() > REMOVED_LET_BE + keys || isMostlyEmpty(store.fileBytes(), dataBytes);
+    /** Whether the store should be rebuilt online, because scans skip many deleted keys or the file is mostly empty. */
+    boolean isFragmented(long keys, long dataBytes) {
+        return store.removed() > TOLERATED_REMOVALS + keys || isMostlyEmpty(store.fileBytes(), dataBytes);
     }
 
     /**
-     * Whether a store is much larger than what it holds. A store never gives back what deleted keys took, and a scan walks
-     * over it; one that is made anew from a snapshot has nothing of that.
+     * Whether the file is much larger than its data. A store never reclaims the space of deleted keys, and scans must
+     * skip it; a store rebuilt from a snapshot has no such space.
      */
     static boolean isMostlyEmpty(long fileBytes, long dataBytes) {
-        return fileBytes > FILE_BYTES_LET_BE + MOST_FILE_PER_DATA * dataBytes;
+        return fileBytes > TOLERATED_FILE_BYTES + MAX_FILE_TO_DATA_RATIO * dataBytes;
     }
 
-    /** Closes and removes the store as soon as nobody uses it. The owner must not touch it any more. */
+    /** Closes and deletes the store once it has no users. The owner must not use it after this call. */
     void discardWhenUnused() {
         discarding = true;
         leave(store::discard);
     }
 
     /**
-     * Lets nobody in any more and waits until all are out; the store is then the owner's alone.
+     * Rejects new users and waits for the current ones, after which the owner has exclusive access.
      *
-     * @return false when somebody was still inside after the time: the store is then not to be touched, and goes when they do
+     * @return false on timeout: the owner must not touch the store, and its last user discards it
      */
     boolean retire(long timeoutMillis) {
         release();

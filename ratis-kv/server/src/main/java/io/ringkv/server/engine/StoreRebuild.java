@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a store anew, out of the snapshot that was just written of it. What removed keys took is not given back by a store in use, and
- * each scan walks over it: where data comes and goes, as in a queue, that would grow without end.
+ * Rebuilds a store from the snapshot that was just taken of it. A live store does not reclaim the space of deleted
+ * keys, and every scan must skip it, so a queue-like workload would otherwise make it grow indefinitely.
  *
- * <p>Thread-safe. A store that nobody takes is removed.
+ * <p>Thread-safe. A rebuilt store that is never taken is deleted.
  */
 final class StoreRebuild {
     private static final Logger LOG = LoggerFactory.getLogger(StoreRebuild.class);
@@ -22,8 +22,8 @@ final class StoreRebuild {
     private final Identity identity;
     private final Services services;
     private final Path file;
-    private final AtomicReference<@Nullable StoreHandle> made = new AtomicReference<>();
-    private volatile boolean isGivenUp;
+    private final AtomicReference<@Nullable StoreHandle> rebuilt = new AtomicReference<>();
+    private volatile boolean cancelled;
 
     /** @param file where the new store goes */
     StoreRebuild(Identity identity, Services services, Path file) {
@@ -32,33 +32,33 @@ final class StoreRebuild {
         this.file = file;
     }
 
-    /** Makes it, on the calling thread. If it cannot be made the store in use stays. */
+    /** Builds the new store on the calling thread. If that fails, the current store stays in use. */
     void run(SnapshotFile snapshot) {
-        if (isGivenUp) {
+        if (cancelled) {
             return;
         }
         try {
             SnapshotLoader.Loaded loaded = SnapshotLoader.load(
-                    identity.shard(), identity.incarnation(), snapshot, services.stores(), file, () -> isGivenUp);
-            made.set(services.handle(loaded.store(), file));
+                    identity.shard(), identity.incarnation(), snapshot, services.stores(), file, () -> cancelled);
+            rebuilt.set(services.handle(loaded.store(), file));
             LOG.info(
                     "event=store-rebuilt shard={} keys={}",
                     identity.shard(),
                     loaded.state().keys());
         } catch (CancellationException e) {
-            // It was given up.
+            // Cancelled: there is nothing to report.
         } catch (IOException | RuntimeException | AssertionError | InternalError | IllegalAccessError e) {
-            // Whatever is wrong with the new one says nothing against the one in use.
+            // A failure of the new store does not mean that the current one is corrupt.
             LOG.warn("event=store-not-rebuilt shard={} cause=\"{}\"", identity.shard(), e.toString());
         }
-        if (isGivenUp) {
+        if (cancelled) {
             discard();
         }
     }
 
-    /** Ends it soon, without a new store. */
-    void giveUp() {
-        isGivenUp = true;
+    /** Cancels the rebuild, leaving no new store. */
+    void cancel() {
+        cancelled = true;
         discard();
     }
 
@@ -69,9 +69,9 @@ final class StoreRebuild {
         }
     }
 
-    /** The new store, for who asks first; null if there is none. */
+    /** Hands the new store to the first caller; null if there is none. */
     @Nullable
     StoreHandle take() {
-        return made.getAndSet(null);
+        return rebuilt.getAndSet(null);
     }
 }

@@ -1,8 +1,8 @@
 package io.ringkv.server.engine;
 
 /**
- * Work with files that an interrupt must not reach: it would close their channels in the middle of it. One that comes before is
- * handed on at the end.
+ * Clears the thread's interrupt flag during file operations, because an interrupt would close their channels. The flag
+ * is restored on close.
  */
 final class Uninterrupted implements AutoCloseable {
     private final boolean interrupted = Thread.interrupted();

@@ -3,12 +3,12 @@ package io.ringkv.server.engine;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Waits that an interrupt does not cut short: it is kept and handed on afterwards. */
+/** Waits that ignore interrupts and restore the interrupt flag afterwards. */
 final class UninterruptibleWaits {
 
     private UninterruptibleWaits() {}
 
-    /** Waits for the latch; false when the time is over before. */
+    /** Waits for the latch; returns false on timeout. */
     static boolean forLatch(CountDownLatch latch, long timeoutMillis) {
         boolean interrupted = false;
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(timeoutMillis);

@@ -6,11 +6,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest {@link StateView}, and how to read from it consistently.
+ * Publishes the latest {@link StateView} and provides consistent reads from it.
  *
- * <p>The lock guards only the exchange of the view, an instant per entry. A read of several keys is optimistic: it reads from
- * the view, then makes sure that no newer entry became visible meanwhile. A read that keeps losing to entries takes the read
- * lock, and applying waits until it is done; so every read must be bounded.
+ * <p>The lock guards only swapping the view, which happens once per entry. A read of several keys is optimistic: it
+ * reads from the view, then makes sure that no newer entry became visible meanwhile. A read that keeps losing to
+ * entries takes the read lock, and applying waits until it is done; so every read must be bounded.
  */
 final class VisibleState {
 
@@ -66,12 +66,12 @@ final class VisibleState {
     private StateView newest() {
         StateView newest = view;
         if (newest == null) {
-            throw new IllegalStateException("An engine has a state from its beginning.");
+            throw new IllegalStateException("An engine must always have a state.");
         }
         return newest;
     }
 
-    /** Exchanges the view for one that shows the same state in another way; readers need not notice. */
+    /** Swaps the view for an equivalent one with different layers; running reads stay valid. */
     void rearrange(StateView same) {
         view = same;
     }
@@ -87,7 +87,7 @@ final class VisibleState {
         closed = false;
     }
 
-    /** Makes a state visible that did not come from the one before by an entry, unless reads are refused. */
+    /** Publishes a state that does not follow from the previous one by an entry. Does not re-enable reads. */
     void replace(StateView other) {
         mark = null;
         exchange(other);
@@ -105,7 +105,7 @@ final class VisibleState {
         return view;
     }
 
-    /** Position of the newest view there ever was. */
+    /** Position of the latest published view, even when reads are rejected. */
     Position position() {
         StateView newest = view;
         return newest == null ? Position.NONE : newest.position();
@@ -155,7 +155,8 @@ final class VisibleState {
             if (newest == null) {
                 throw new EngineClosedException("REPLICA_FAILED: The replica is closed, paused or has failed.");
             }
-            // When it is just being retired a newer view, or none, is about to be published, or was already.
+            // If the store is being retired, a newer view has been or is about to be published, or reads are being
+            // closed.
             if (newest.store().acquire()) {
                 return newest;
             }

@@ -1,6 +1,6 @@
 /**
- * The applied state of a replica: applies the log, serves reads meanwhile, writes and loads snapshots, closes and opens.
- * Free of Raft.
+ * The applied state of a replica: applies the log, serves concurrent reads, and writes and loads snapshots. Independent
+ * of Raft.
  */
 @NullMarked
 package io.ringkv.server.engine;

@@ -47,7 +47,7 @@ final class ByteBudget {
     }
 
     /** Gives back what was taken. */
-    void giveBack(long bytes) {
+    void release(long bytes) {
         used.addAndGet(-bytes);
     }
 

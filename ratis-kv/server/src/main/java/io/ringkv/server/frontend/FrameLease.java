@@ -38,7 +38,7 @@ public final class FrameLease {
     /** One of the frame's requests was answered. */
     void answered() {
         if (unanswered.decrementAndGet() == 0) {
-            budget.giveBack(bytes);
+            budget.release(bytes);
         }
     }
 }

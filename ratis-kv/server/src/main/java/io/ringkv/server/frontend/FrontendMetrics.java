@@ -28,30 +28,30 @@ public final class FrontendMetrics {
 
     public FrontendMetrics(MeterRegistry registry) {
         this.registry = registry;
-        malformedFrames = Counter.builder("ringkv_door_malformed_frames_total")
+        malformedFrames = Counter.builder("ringkv_frontend_malformed_frames_total")
                 .description("Frames that were not a message of the protocol; each closed its stream")
                 .register(registry);
-        refusedStreams = Counter.builder("ringkv_door_refused_streams_total")
+        refusedStreams = Counter.builder("ringkv_frontend_refused_streams_total")
                 .description("Streams refused at their first frame")
                 .register(registry);
-        stuckStreams = Counter.builder("ringkv_door_stuck_streams_total")
+        stuckStreams = Counter.builder("ringkv_frontend_stuck_streams_total")
                 .description("Streams and calls cut off because their client took nothing")
                 .register(registry);
-        framesIn = Counter.builder("ringkv_door_received_frames_total")
+        framesIn = Counter.builder("ringkv_frontend_received_frames_total")
                 .description("Frames received on batch streams")
                 .register(registry);
-        framesOut = Counter.builder("ringkv_door_sent_frames_total")
+        framesOut = Counter.builder("ringkv_frontend_sent_frames_total")
                 .description("Frames sent on batch streams")
                 .register(registry);
-        streams = registry.gauge("ringkv_door_streams", new AtomicInteger());
+        streams = registry.gauge("ringkv_frontend_streams", new AtomicInteger());
     }
 
     /** Shows how much memory unanswered requests take, and results that wait for their clients. */
     void watch(ByteBudget requestBytes, ByteBudget resultBytes) {
-        Gauge.builder("ringkv_door_result_bytes", resultBytes, ByteBudget::used)
+        Gauge.builder("ringkv_frontend_result_bytes", resultBytes, ByteBudget::used)
                 .description("Memory taken by results that their clients have not taken yet")
                 .register(registry);
-        Gauge.builder("ringkv_door_request_bytes", requestBytes, ByteBudget::used)
+        Gauge.builder("ringkv_frontend_request_bytes", requestBytes, ByteBudget::used)
                 .description("Memory taken by requests that are not answered yet")
                 .register(registry);
     }

@@ -107,7 +107,7 @@ final class OutboundFrames {
 
     private void release(long released) {
         bytes -= released;
-        shared.giveBack(released);
+        shared.release(released);
     }
 
     /** Takes the next frame, to be sent; null when there is nothing to send. Give it back when it is sent. */

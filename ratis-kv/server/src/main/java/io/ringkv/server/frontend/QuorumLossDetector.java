@@ -32,7 +32,7 @@ public final class QuorumLossDetector {
     public Refusal explain(Refusal refusal, ShardReplica replica) {
         boolean isAboutLeader =
                 refusal.code() == ErrorCode.NOT_LEADER || refusal.code() == ErrorCode.READ_NOT_CONFIRMED;
-        if (!isAboutLeader || !refusal.notProposed() || refusal.leader() != null) {
+        if (!isAboutLeader || !refusal.notAppended() || refusal.leader() != null) {
             return refusal;
         }
         DivisionView view = replica.division();

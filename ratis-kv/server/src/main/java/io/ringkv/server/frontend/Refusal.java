@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param code what kind of refusal it is
  * @param message {@code CODE: sentence. cause. what to do next.}
- * @param notProposed true when this attempt certainly left no trace in a log
+ * @param notAppended true when this attempt certainly left no trace in a log
  * @param retryAfterMillis how long to stay away; 0 = nothing said
  * @param leader who leads the shard, when known
  * @param newerRecord record of the shard to ask instead; null when the sender's is as new
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public record Refusal(
         ErrorCode code,
         String message,
-        boolean notProposed,
+        boolean notAppended,
         int retryAfterMillis,
         @Nullable ServerId leader,
         @Nullable ShardRecord newerRecord) {
@@ -46,11 +46,11 @@ public record Refusal(
     }
 
     public Refusal withLeader(@Nullable ServerId known) {
-        return new Refusal(code, message, notProposed, retryAfterMillis, known, newerRecord);
+        return new Refusal(code, message, notAppended, retryAfterMillis, known, newerRecord);
     }
 
     Refusal withRecord(@Nullable ShardRecord newer) {
-        return new Refusal(code, message, notProposed, retryAfterMillis, leader, newer);
+        return new Refusal(code, message, notAppended, retryAfterMillis, leader, newer);
     }
 
     /** For a call or stream that fails as a whole. */

@@ -33,13 +33,13 @@ final class UnreadReplyBudget {
     void remove(UnaryCall call) {
         Long bytes = byCall.remove(call);
         if (bytes != null) {
-            giveBack(call.client(), bytes);
+            release(call.client(), bytes);
         }
     }
 
-    private void giveBack(Object client, long bytes) {
+    private void release(Object client, long bytes) {
         byClient.computeIfPresent(client, (same, held) -> held > bytes ? held - bytes : null);
-        shared.giveBack(bytes);
+        shared.release(bytes);
     }
 
     /** A heartbeat interval went by. */

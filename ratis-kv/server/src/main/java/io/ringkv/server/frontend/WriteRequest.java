@@ -45,11 +45,11 @@ final class WriteRequest extends PendingWrite {
     }
 
     @Override
-    protected void refuse(ErrorCode code, boolean notProposed, @Nullable ServerId leader, String sentence) {
+    protected void refuse(ErrorCode code, boolean notAppended, @Nullable ServerId leader, String sentence) {
         Refusal refusal = code.family() == ErrorFamily.OVERLOADED
                 ? Refusal.busy(code, sentence, context.settings().retryAfterMillis())
                 : Refusal.of(code, sentence).withLeader(leader);
-        Refusal complete = notProposed ? refusal : refusal.inDoubt();
+        Refusal complete = notAppended ? refusal : refusal.inDoubt();
         exchange.answer(
                 EncodedReply.of(context.records().withRecordIfNewer(complete, exchange.request())),
                 context.clock().nanos());

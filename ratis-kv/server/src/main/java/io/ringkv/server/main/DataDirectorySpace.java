@@ -6,7 +6,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Space on the disk that holds the data directory. Thread-safe. */
+/** Reports the space on the disk that holds the data directory. Thread-safe. */
 final class DataDirectorySpace implements DiskSpace {
     private final Path directory;
 

@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks for the revision of a shard as any client could: by a linearizable scan of an empty range, whose answer carries the revision of
- * the state and costs no look into the store. Thread-safe.
+ * Fetches a shard's revision from its leader through the client API. It sends a linearizable scan of an empty range,
+ * whose reply carries the revision and needs no store lookup. Thread-safe.
  */
 final class GrpcLeaderRevisionClient implements LeaderRevisionClient {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcLeaderRevisionClient.class);

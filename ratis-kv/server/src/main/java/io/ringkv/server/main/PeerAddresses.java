@@ -12,13 +12,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Peer addresses of all servers by the newest shard map, parsed once per map: the barrier asks thousands of times a second. */
+/**
+ * Resolves server ids to peer addresses from the latest shard map. Addresses are parsed once per map, because the
+ * barrier looks them up thousands of times a second.
+ */
 final class PeerAddresses implements Function<ServerId, @Nullable HostPort> {
     private static final Logger LOG = LoggerFactory.getLogger(PeerAddresses.class);
 
     private volatile Map<ServerId, HostPort> addresses = Map.of();
 
-    /** There is a newer map. */
+    /** Switches to a newer map. */
     void update(ShardMap map) {
         Map<ServerId, HostPort> parsed = new HashMap<>();
         for (ServerRecord server : map.servers()) {

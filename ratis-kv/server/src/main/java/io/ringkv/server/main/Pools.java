@@ -5,22 +5,24 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** Threads of a server for work that would hold others up. */
+/** Creates a server's thread pools for work that would block other threads. */
 final class Pools {
     private Pools() {}
 
-    /** Pages and reads of many keys: few threads. What waits is bounded by the door. */
+    /** A small pool for scans and multi-gets. The frontend bounds its queue. */
     static ThreadPoolExecutor heavyReads(String name) {
         int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
         return started(threads, name);
     }
 
-    /** One thread. What waits is bounded by those who use it: engines by their permit. */
+    /** A single thread. Its users bound the queue: engines do so with the snapshot permit. */
     static ThreadPoolExecutor background(String name) {
         return started(1, name);
     }
 
-    /** None is started later: where there is no memory for a thread, work that others wait for would be lost. */
+    /**
+     * Starts all threads up front: if a thread could not be created later, tasks that others wait for would be lost.
+     */
     private static ThreadPoolExecutor started(int threads, String name) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), Threads.named(name));

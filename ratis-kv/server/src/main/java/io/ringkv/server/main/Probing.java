@@ -11,17 +11,17 @@ import io.ringkv.server.probe.PeerProbes;
 import io.ringkv.server.probe.ProbeSettings;
 import java.util.function.Supplier;
 
-/** Wires the probes of other servers. Stateless. */
+/** Sets up the probing of other servers. Stateless. */
 final class Probing {
 
     private Probing() {}
 
     /**
-     * Begins to probe.
+     * Starts probing.
      *
-     * @param peers the barrier's
-     * @param loop the barrier's
-     * @return what is noticed of others
+     * @param peers the barrier's peer connections
+     * @param loop the barrier's event loop
+     * @return the times of the last contact with each peer
      */
     static PeerContactTimes begin(
             ProbeSettings settings,
@@ -31,8 +31,8 @@ final class Probing {
             PeerConfirmations peers,
             EventLoop loop,
             NanoClock clock) {
-        PeerContactTimes sightings = new PeerContactTimes(clock);
-        new PeerProbes(settings, self, cluster, () -> maps.current().orElse(null), peers, sightings, loop).start();
-        return sightings;
+        PeerContactTimes contacts = new PeerContactTimes(clock);
+        new PeerProbes(settings, self, cluster, () -> maps.current().orElse(null), peers, contacts, loop).start();
+        return contacts;
     }
 }

@@ -6,7 +6,7 @@ import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 
-/** The heap of this process, as its collector tells. Servers in one process share it. Thread-safe. */
+/** Reports the heap usage of this JVM as seen by the garbage collector. Servers in one JVM share it. Thread-safe. */
 final class ProcessHeap implements ServerVitals.Heap {
     @Override
     public long maxBytes() {

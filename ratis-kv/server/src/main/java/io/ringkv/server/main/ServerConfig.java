@@ -18,29 +18,29 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What one server process is told, checked as a whole.
+ * The validated configuration of one server.
  *
- * @param dataDirectory where it keeps everything
- * @param bootIds tells runs of the host apart
- * @param label wanted name, may be empty
+ * @param dataDirectory directory for all persistent state
+ * @param bootIds supplies the host's boot id, to detect reboots
+ * @param label requested name, may be empty
  * @param zone failure domain, may be empty
  * @param listenHost address to listen on
- * @param advertiseHost host under which others reach it
- * @param basePort first port, 0 = any free ones
+ * @param advertiseHost host under which other processes reach this server
+ * @param basePort first port; 0 picks free ports
  * @param electionTimeoutMinMillis lower bound of the election timeout
  * @param electionTimeoutMaxMillis upper bound of the election timeout
- * @param freeSpaceMinBytes a replica is not opened with less
- * @param stopTimeoutMillis time for handing leadership away
- * @param eventLoops makes the loops of all connections; they end with the process
- * @param agent how it keeps in touch with the manager
- * @param batch bounds of the batchers
- * @param door bounds of the door
+ * @param freeSpaceMinBytes free disk space required to open a replica
+ * @param stopTimeoutMillis timeout for transferring leaderships at shutdown
+ * @param eventLoops creates the event loops of all connections; they are closed with the server
+ * @param agent settings of the manager agent
+ * @param batch limits of the write batchers
+ * @param frontend limits of the client frontend
  * @param barrier limits of the read barrier
- * @param probes how it probes other servers
+ * @param probes settings for probing other servers
  * @param snapshots when replicas take snapshots
- * @param snapshotBytesPerSecond most that this server sends of snapshots, to all others together
- * @param freshnessMillis how often the age of each replica's state is proved anew
- * @param disk from when on the disk is too full to let data grow
+ * @param snapshotBytesPerSecond maximum total rate at which this server sends snapshots
+ * @param freshnessMillis how often each replica's staleness bound is refreshed
+ * @param disk disk usage at which writes that add data are rejected
  */
 public record ServerConfig(
         Path dataDirectory,
@@ -57,22 +57,24 @@ public record ServerConfig(
         Supplier<EventLoops> eventLoops,
         AgentSettings agent,
         BatchLimits batch,
-        FrontendSettings door,
+        FrontendSettings frontend,
         BarrierSettings barrier,
         ProbeSettings probes,
         SnapshotSchedule snapshots,
         long snapshotBytesPerSecond,
         int freshnessMillis,
         DiskWatermarks disk) {
-    /** One shard that hangs must not hold all of a stream's credit: the stream goes on for the others. */
+    /**
+     * One stalled shard must not use up all of a stream's credit, so that the stream keeps working for other shards.
+     */
     private static final int CREDIT_PER_CLIENT_SHARE = 4;
     /** Unanswered requests may take an eighth of the heap, and results another: the rest is for logs, stores and sessions. */
     private static final int HEAP_PER_REQUEST_BYTES = 8;
-    /** A shard that had no leader for as long as so many elections take will not get one soon. */
+    /** A shard that has been leaderless for this many election timeouts is unlikely to elect a leader soon. */
     private static final int LEADERLESS_ELECTIONS = 10;
 
     /**
-     * Checks what single settings cannot.
+     * Checks the constraints that individual settings cannot check.
      *
      * @throws io.ringkv.common.error.RingKvException INVALID_CONFIG_VALUE, or INVALID_ARGUMENT for the label
      */
@@ -84,7 +86,7 @@ public record ServerConfig(
     }
 
     /**
-     * Checks what a server that joins for the first time cannot change later.
+     * Checks the advertised address of a new server, which cannot be changed after it has joined.
      *
      * @throws io.ringkv.common.error.RingKvException INVALID_CONFIG_VALUE
      */
@@ -94,12 +96,19 @@ public record ServerConfig(
         }
     }
 
-    /** From settings. */
+    /** @deprecated use {@link #frontend()} */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester")
+    public FrontendSettings door() {
+        return frontend;
+    }
+    /** Creates the configuration from settings. */
+
     public static ServerConfig of(Config config) {
         return of(config, () -> EventLoops.start(config.get(ServerSettings.EVENT_LOOP_THREADS), "server-loop"));
     }
 
-    /** From settings, but for the loops of its connections. */
+    /** Creates the configuration from settings, with the given event loops. */
     public static ServerConfig of(Config config, Supplier<EventLoops> eventLoops) {
         ProcessSettings.checkOrder(config, ServerSettings.ELECTION_TIMEOUT_MIN, ServerSettings.ELECTION_TIMEOUT_MAX);
         ProcessSettings.checkOrder(config, ServerSettings.BARRIER_HEDGE, ServerSettings.BARRIER_TIMEOUT);
@@ -130,7 +139,7 @@ public record ServerConfig(
                         config.get(ServerSettings.QUEUE_OPERATIONS_MAX),
                         config.get(ServerSettings.QUEUE_BYTES_MAX).bytes(),
                         credit / CREDIT_PER_CLIENT_SHARE),
-                door(config),
+                frontend(config),
                 new BarrierSettings(
                         config.get(ServerSettings.BARRIER_HEDGE).toMillis(),
                         config.get(ServerSettings.BARRIER_TIMEOUT).toMillis(),
@@ -151,7 +160,7 @@ public record ServerConfig(
                         config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()));
     }
 
-    private static FrontendSettings door(Config config) {
+    private static FrontendSettings frontend(Config config) {
         return new FrontendSettings(
                 (int) config.get(ServerSettings.STREAM_CREDIT).bytes(),
                 (int) config.get(ServerSettings.STREAM_RESULTS).bytes(),

@@ -9,34 +9,34 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * The parts of a server that decide what clients see, as they are put together. Whoever starts a server in another program
- * may put something around them, to watch them or to prove that a test sees what becomes of a server without them.
+ * Hooks for wrapping the components of a server that determine what clients see. A program that embeds a server can use
+ * them to observe a component, or to break it and prove that a test notices.
  *
- * <p>One object per server. Each method is called once, while the server starts.
+ * <p>Use one instance per server. Each method is called once, during startup.
  */
 public interface ServerParts {
-    /** A server as it is meant to be. */
+    /** The standard components, unwrapped. */
     ServerParts STANDARD = new ServerParts() {};
 
-    /** Makes the engines that apply the log. */
+    /** Creates the engines that apply the log. */
     default ShardEngines engines(ReplicaEngines.Services services) {
         return new ReplicaEngines(services);
     }
 
-    /** What linearizable reads of clients wait for. */
+    /** Wraps the barrier that linearizable client reads wait for. */
     default ReadBarrier barrier(ReadBarrier barrier) {
         return barrier;
     }
 
-    /** The replicas as the requests of clients reach them. */
+    /** Wraps the replica host that serves client requests. */
     default ReplicaHost replicas(ReplicaHost replicas) {
         return replicas;
     }
 
     /**
-     * The replicas as the manager hears of them and instructs them.
+     * Wraps the replica host that reports to the manager and executes its instructions.
      *
-     * @param maps gives the shard map that this server knows; empty before the first
+     * @param maps supplies this server's current shard map; empty until the first one arrives
      */
     default ReplicaHost instructed(ReplicaHost replicas, Supplier<Optional<ShardMap>> maps) {
         return replicas;

@@ -70,20 +70,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One KV server, running: data directory, replicas, barrier, doors and the agent that keeps in touch with the manager,
- * wired together. Several may run in one JVM.
+ * A running KV server. It wires together the data directory, the replicas, the read barrier, the client and peer ports,
+ * and the agent that talks to the manager. Several servers may run in one JVM.
  *
- * <p>Threading: made and closed by one thread at a time; the rest may be called by any.
+ * <p>Threading: start and close it from one thread at a time; all other methods may be called from any thread.
  */
 public final class ServerProcess implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerProcess.class);
     private static final int CHANNELS_MAX = 64;
     private static final int REPLICA_TICK_MILLIS = 250;
     private static final long ANNOUNCE_MILLIS = 500;
-    private static final int DISK_LOOK_MILLIS = 1_000;
+    private static final int DISK_CHECK_MILLIS = 1_000;
     private static final long DRAIN_MILLIS = 1_000;
 
-    /** Above the largest legal frame, so that a somewhat larger one is refused by its own code and not cut by gRPC. */
+    /**
+     * Larger than the largest legal frame, so that a slightly oversized frame is rejected with its own error code
+     * instead of by gRPC.
+     */
     private static final int CLIENT_MESSAGE_BYTES_MAX = 2 * Limits.MAX_FRAME_BYTES;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -124,22 +127,22 @@ public final class ServerProcess implements AutoCloseable {
                         ", or start with an empty data directory to join as a new server and remove this one");
         EventLoops loops = closing.add(config.eventLoops().get());
         EventLoop loop = loops.next();
-        Listener peerDoor =
+        Listener peerListener =
                 closing.add(Listener.listen("peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, loops));
-        Listener clientDoor = closing.add(
+        Listener clientListener = closing.add(
                 Listener.listen("client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops));
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
         this.host = startReplicas(identity, ports.raft());
         this.addresses = new ProcessAddresses(
-                advertised(clientDoor.port()), advertised(peerDoor.port()), advertised(host.port()));
+                advertised(clientListener.port()), advertised(peerListener.port()), advertised(host.port()));
         PeerAddresses peerAddresses = new PeerAddresses();
         maps.addListener(() -> maps.current().ifPresent(peerAddresses::update));
         GrpcPeerConfirmations peers = closing.add(new GrpcPeerConfirmations(loops, loop, peerAddresses));
         TermBarrier barrier = closing.add(
                 new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters));
-        PeerContactTimes seen = Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
-        peerDoor.serve(
-                new TermConfirmationService(() -> cluster, identity.id(), host::replica, seen::asked).bindService());
+        PeerContactTimes contacts = Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
+        peerListener.serve(
+                new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked).bindService());
 
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
@@ -148,19 +151,19 @@ public final class ServerProcess implements AutoCloseable {
                 new ProvenFreshness(host, barrier, new GrpcLeaderRevisionClient(maps, channels), clock);
         Threads.repeat(timer, freshness::tick, config.freshnessMillis());
         this.kv = newKv(loops, barrier, freshness, timer);
-        this.agent = newAgent(loops, random.nextLong(), seen);
+        this.agent = newAgent(loops, random.nextLong(), contacts);
         closing.add(this::stopServing);
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
         closing.add(RunFile.write(directory.path(), "server", identity.id().toString(), addresses));
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
-        clientDoor.serve(kv.bind(), clusterService.bindService(), new AdminRelay(agent, channels).bindService());
+        clientListener.serve(kv.bind(), clusterService.bindService(), new AdminRelay(agent, channels).bindService());
         agent.start();
     }
 
     /**
-     * Starts a server. Returns once its doors are open; joining the cluster goes on behind that.
+     * Starts a server. Returns once its ports are open; it joins the cluster in the background.
      *
      * @throws RingKvException with a code that says what is wrong: PORT_IN_USE, DATA_DIRECTORY_LOCKED,
      *     DATA_DIRECTORY_FOREIGN, DATA_DIRECTORY_UNREADABLE, ADDRESS_CHANGED
@@ -169,7 +172,7 @@ public final class ServerProcess implements AutoCloseable {
         return start(config, ServerParts.STANDARD);
     }
 
-    /** The same, put together in another way. */
+    /** Starts a server whose components are wrapped by {@code parts}. */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
         CloseStack closing = new CloseStack();
         try {
@@ -251,17 +254,17 @@ public final class ServerProcess implements AutoCloseable {
                 this::clusterId,
                 id(),
                 "ringkv " + BuildVersion.withCommit(),
-                config.door(),
+                config.frontend(),
                 new FrontendMetrics(meters),
                 clock,
                 disk));
-        Threads.repeat(timer, disk::look, DISK_LOOK_MILLIS);
-        Threads.repeat(timer, service::tick, config.door().heartbeatMillis());
-        Threads.repeat(timer, service::sweep, config.door().sweepMillis());
+        Threads.repeat(timer, disk::look, DISK_CHECK_MILLIS);
+        Threads.repeat(timer, service::tick, config.frontend().heartbeatMillis());
+        Threads.repeat(timer, service::sweep, config.frontend().sweepMillis());
         return service;
     }
 
-    private ManagerAgent newAgent(EventLoops loops, long bootId, PeerContactTimes seen) {
+    private ManagerAgent newAgent(EventLoops loops, long bootId, PeerContactTimes contacts) {
         ClusterId joined = directory.identity().cluster();
         return closing.add(new ManagerAgent(
                 config.agent(),
@@ -270,7 +273,7 @@ public final class ServerProcess implements AutoCloseable {
                 new ServerVitals(disk, new ProcessHeap(), clock, wallClock),
                 maps,
                 new ShardMapFile(directory.path().resolve("shard-map")),
-                seen::reports,
+                contacts::reports,
                 loops,
                 clock,
                 new Membership()));
@@ -307,18 +310,18 @@ public final class ServerProcess implements AutoCloseable {
         failure.complete(reason);
     }
 
-    /** Who this server is. */
+    /** This server's id. */
     public ServerId id() {
         return directory.identity().id();
     }
 
-    /** Its name for people; as configured until it is registered. */
+    /** The human-readable name; the configured one until the server is registered. */
     public String label() {
         String registered = directory.identity().label();
         return registered.isEmpty() ? config.label() : registered;
     }
 
-    /** The addresses others reach it under. */
+    /** The advertised addresses. */
     public ProcessAddresses addresses() {
         return addresses;
     }
@@ -329,7 +332,7 @@ public final class ServerProcess implements AutoCloseable {
         return bytes.isEmpty() ? null : IdMessages.clusterId(bytes);
     }
 
-    /** The shard map as this server knows it; null before it heard of one. */
+    /** This server's current shard map; null until the first one arrives. */
     public @Nullable ShardMap shardMap() {
         return maps.current().orElse(null);
     }
@@ -339,12 +342,15 @@ public final class ServerProcess implements AutoCloseable {
         return host;
     }
 
-    /** Completes with the reason if this server can no longer do its part; the process should then end. */
+    /** Completes with the cause if this server hits a fatal error; the process should then exit. */
     public CompletableFuture<RingKvException> failure() {
         return failure;
     }
 
-    /** Stops in good order: leaders move away first, so that clients notice nothing; then what was taken is finished. */
+    /**
+     * Shuts down gracefully: transfers leaderships first, so that clients are not disrupted, then finishes the admitted
+     * requests.
+     */
     @Override
     public void close() {
         agent.announceStop(ANNOUNCE_MILLIS);
@@ -353,7 +359,7 @@ public final class ServerProcess implements AutoCloseable {
         closeQuickly();
     }
 
-    /** Takes no further requests, and waits until those that were taken are answered, for a moment at most. */
+    /** Stops admitting requests, and waits briefly for the admitted ones to be answered. */
     private void drain() {
         kv.setState(ServingState.STOPPING);
         long deadline = clock.nanos() + DRAIN_MILLIS * NANOS_PER_MILLI;
@@ -362,7 +368,7 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Stops in good order, except that leaders do not move away: for the end of the whole cluster. */
+    /** Shuts down cleanly but without transferring leaderships. Use it when the whole cluster is stopping. */
     public void closeQuickly() {
         closing.close();
         LOG.info("event=server-stopped server={}", id());
@@ -380,7 +386,7 @@ public final class ServerProcess implements AutoCloseable {
         kv.closeStreams();
     }
 
-    /** Keeps what the manager says of this server. */
+    /** Stores the cluster membership that the manager reports for this server. */
     private final class Membership implements AgentListener {
         @Override
         public void joined(ClusterId joined, ServerRecord server) {

@@ -1,2 +1,2 @@
-/** Wires a KV server together and runs it: from settings to a process that serves, and back. */
+/** Assembles a KV server from its settings, starts it and shuts it down. */
 package io.ringkv.server.main;

@@ -1,8 +1,8 @@
 package io.ringkv.server.raft;
 
 /**
- * What a replica once had is not there any more: it must not take part in its group, where it would help to decide without
- * knowing what it acknowledged. It leaves the configuration before it may come back.
+ * Thrown when a replica has lost persistent state. It must not take part in its group, because it would vote without
+ * knowing what it has acknowledged. It must be removed from the configuration before it can rejoin.
  */
 public final class LostReplicaException extends Exception {
     private static final long serialVersionUID = 1L;

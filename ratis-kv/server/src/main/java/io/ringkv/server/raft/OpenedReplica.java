@@ -24,22 +24,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A replica brought back from disk, before Ratis opens its group: an engine whose position the log can be continued from.
+ * A replica restored from disk before Ratis opens its group: an engine at a position from which the log can be
+ * replayed.
  *
- * <p>The engine's store is used only if it was closed in good order at a position that the log, or a snapshot, holds
- * exactly. Else the newest snapshot that proves good is loaded, and Ratis replays the log from there (Ratis: {@code
- * ServerState}, the updater begins after {@code getLatestSnapshot}).
+ * <p>The engine's store is reused only if it was closed cleanly at a position that the log or a snapshot holds exactly.
+ * Otherwise the latest valid snapshot is loaded, and Ratis replays the log from there (Ratis: {@code ServerState}, the
+ * updater begins after {@code getLatestSnapshot}).
  *
- * <p>{@link #open} may take long (it loads a snapshot) and belongs on a control thread.
+ * <p>{@link #open} can be slow because it loads a snapshot, so call it on a control thread.
  */
 public final class OpenedReplica {
     private static final Logger LOG = LoggerFactory.getLogger(OpenedReplica.class);
 
     /**
-     * What is to be opened.
+     * The identity and directories of the replica to open.
      *
      * @param shard number of the shard
-     * @param incarnation which life of it
+     * @param incarnation the shard's incarnation
      * @param log the group's directory
      * @param store where the engine keeps its files
      * @param committedFloor index up to which this replica is known to have held committed entries; -1 = none known
@@ -71,23 +72,24 @@ public final class OpenedReplica {
     /**
      * Opens a replica.
      *
-     * @throws LostReplicaException if what is on disk cannot be continued from
+     * @throws LostReplicaException if the replica cannot resume from its files
      * @throws IOException if the disk fails; trying again may help
      */
     public static OpenedReplica open(Place place, ShardEngines engines) throws IOException, LostReplicaException {
         SnapshotDirectory snapshots = SnapshotDirectory.of(place.log().path());
         snapshots.recover();
         LogPosition last = TornTail.lastWhole(place.log());
-        // What was not handed over is worth nothing: its position was never promised to anybody.
+        // Snapshots that were never handed to Ratis can be deleted: nothing depends on their position.
         DurableFiles.deleteTree(place.outbox());
         DurableFiles.createDirectories(place.outbox());
         DurableFiles.createDirectories(place.engineDirectory());
         boolean hasSnapshots = !snapshots.newestFirst().isEmpty();
         ShardEngine engine = openEngine(place, engines, snapshots);
         try {
-            long snapshotIndex = bringBack(place, engines, engine, snapshots, last);
+            long snapshotIndex = restoreState(place, engines, engine, snapshots, last);
             if (hasSnapshots && snapshotIndex < 0) {
-                // All were damaged, and the engine waits for another. The log may reach back to the beginning.
+                // All snapshots were corrupt, and the engine is waiting for another. The log may still start at index
+                // 0.
                 engine.close();
                 engine = openEngine(place, engines, snapshots);
             }
@@ -124,7 +126,7 @@ public final class OpenedReplica {
     }
 
     /** Returns the index of the snapshot that Ratis is to begin after, -1 when there is none. */
-    private static long bringBack(
+    private static long restoreState(
             Place place,
             ShardEngines engines,
             ShardEngine engine,
@@ -143,12 +145,12 @@ public final class OpenedReplica {
             }
             if (isGood) {
                 for (SnapshotDirectory.Snapshot worse : unreadable.keySet()) {
-                    // Others can be read just now: it is this one that cannot.
+                    // Another snapshot was readable, so the fault lies with this file and not with the disk.
                     snapshots.setAside(worse);
                 }
                 snapshots.use(snapshot);
                 LOG.info(
-                        "event=replica-brought-back shard={} incarnation={} position={} snapshot={}",
+                        "event=replica-state-restored shard={} incarnation={} position={} snapshot={}",
                         place.shard(),
                         place.incarnation(),
                         engine.applied(),
@@ -164,7 +166,7 @@ public final class OpenedReplica {
         return -1;
     }
 
-    /** Whether the state can be made from the log alone, without these snapshots. */
+    /** Whether the state can be rebuilt from the log alone, without these snapshots. */
     private static boolean holdsAll(
             GroupDirectory log, @Nullable LogPosition last, Collection<SnapshotDirectory.Snapshot> snapshots)
             throws IOException {
@@ -173,7 +175,7 @@ public final class OpenedReplica {
                 && snapshots.stream().allMatch(snapshot -> snapshot.position().index() <= last.index());
     }
 
-    /** A snapshot cannot be read, which may pass: there are too many open files, or the disk fails. */
+    /** A snapshot cannot be read, possibly temporarily: too many files are open, or the disk is failing. */
     private static final class UnreadableSnapshotException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -185,9 +187,9 @@ public final class OpenedReplica {
     /**
      * Loads a snapshot.
      *
-     * @return false when it is damaged
-     * @throws UnreadableSnapshotException when that cannot be told now
-     * @throws IOException when it is not, but could not be loaded all the same: the store, or its disk, is at fault
+     * @return false if it is corrupt
+     * @throws UnreadableSnapshotException if it cannot be verified now
+     * @throws IOException if it is valid but could not be loaded, so the store or its disk is at fault
      */
     private static boolean loads(
             Place place, ShardEngines engines, ShardEngine engine, SnapshotDirectory.Snapshot snapshot)
@@ -208,7 +210,7 @@ public final class OpenedReplica {
             } catch (IOException unreadable) {
                 throw new UnreadableSnapshotException(snapshot, unreadable);
             }
-            throw new IOException("a good snapshot cannot be loaded: " + e.getMessage(), e);
+            throw new IOException("a valid snapshot cannot be loaded: " + e.getMessage(), e);
         }
     }
 
@@ -217,10 +219,10 @@ public final class OpenedReplica {
             throws IOException {
         long first = place.log().firstIndex();
         if (first >= 0 && snapshotIndex + 1 < first) {
-            return "the log begins at " + first + ", but the newest good snapshot ends at " + snapshotIndex;
+            return "the log begins at " + first + ", but the latest valid snapshot ends at " + snapshotIndex;
         }
         if (last != null && place.log().term() < last.term()) {
-            return "its file of term and vote says term " + place.log().term() + ", but its log has entries of term "
+            return "its term and vote file has term " + place.log().term() + ", but its log has entries of term "
                     + last.term();
         }
         long end = Math.max(snapshotIndex, last == null ? -1 : last.index());
@@ -235,7 +237,7 @@ public final class OpenedReplica {
         return null;
     }
 
-    /** The engine, at a position from which the log goes on. */
+    /** The engine, at a position from which the log continues. */
     public ShardEngine engine() {
         return engine;
     }

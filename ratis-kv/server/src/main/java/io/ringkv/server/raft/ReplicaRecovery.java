@@ -15,23 +15,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the first snapshot of a shard's new life out of all that one replica of the former life holds, while its group is
+ * Builds the first snapshot of a shard's new incarnation from one replica of the previous incarnation, whose group is
  * closed.
  *
- * <p>Invariant: what was acknowledged and reached this replica's log is in the snapshot. Therefore the whole log is applied,
- * also entries of which this replica never learned whether they were committed: a follower learns of it late. Those that were
- * not had an unknown outcome, so applying them is right too.
+ * <p>Invariant: every acknowledged write that reached this replica's log is in the snapshot. The whole log is therefore
+ * applied, including entries that this replica does not know to be committed, since a follower learns of commits late.
+ * Entries that were not committed had an unknown outcome, so applying them is also correct.
  *
- * <p>The files of the former life are only read, but for its store, which is a cache.
+ * <p>The files of the previous incarnation are only read, except for its store, which is a cache.
  */
 public final class ReplicaRecovery {
-    private static final Duration LONGEST_SNAPSHOT = Duration.ofMinutes(30);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofMinutes(30);
     private static final long POLL_NANOS = 5_000_000;
 
     private ReplicaRecovery() {}
 
     /**
-     * What came of it.
+     * The result of a recovery.
      *
      * @param snapshot durable file
      * @param position its position: one above the last entry of the log
@@ -39,12 +39,12 @@ public final class ReplicaRecovery {
     public record Recovered(Path snapshot, LogPosition position) {}
 
     /**
-     * Makes the snapshot. Takes as long as opening the replica, applying its log and writing a snapshot do.
+     * Builds the snapshot. Takes as long as opening the replica, applying its log and writing a snapshot do.
      *
-     * @param former where the replica lies
-     * @param mark the entry that begins the new life, for the state as it is
-     * @throws LostReplicaException if what is on disk cannot be continued from
-     * @throws IOException if the log is damaged, the shard has not begun, or the disk fails
+     * @param former the replica of the previous incarnation
+     * @param mark creates the entry that starts the new incarnation, given the recovered state
+     * @throws LostReplicaException if the replica cannot resume from its files
+     * @throws IOException if the log is damaged, the shard has no first entry, or the disk fails
      */
     public static Recovered run(OpenedReplica.Place former, ShardEngines engines, Function<ShardMeta, byte[]> mark)
             throws IOException, LostReplicaException {
@@ -87,14 +87,14 @@ public final class ReplicaRecovery {
 
     private static SnapshotFile awaitSnapshot(ShardEngine engine, Path directory)
             throws IOException, EngineFailedException {
-        long deadline = System.nanoTime() + LONGEST_SNAPSHOT.toNanos();
+        long deadline = System.nanoTime() + SNAPSHOT_TIMEOUT.toNanos();
         while (true) {
             SnapshotFile written = engine.pollSnapshot(directory);
             if (written != null) {
                 return written;
             }
             if (System.nanoTime() - deadline > 0) {
-                throw new IOException("no snapshot was written within " + LONGEST_SNAPSHOT.toMinutes() + " min");
+                throw new IOException("no snapshot was written within " + SNAPSHOT_TIMEOUT.toMinutes() + " min");
             }
             LockSupport.parkNanos(POLL_NANOS);
         }

@@ -16,13 +16,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One shard replica as Ratis sees it: hands the log to the {@link ShardEngine}, and the engine's snapshots to Ratis.
+ * The Ratis state machine of one shard replica: passes log entries to the {@link ShardEngine}, and the engine's
+ * snapshots to Ratis.
  *
- * <p>The engine is opened before the group is (see {@link OpenedReplica}), because opening may show that the replica must
- * not take part. It closes with the division.
+ * <p>The engine is opened before the group (see {@link OpenedReplica}), because opening it may show that the replica
+ * must not take part. It is closed with the division.
  */
 public final class ShardStateMachine extends LogStateMachine {
-    /** What happens to a replica that others must know of. Called on Ratis' threads: must be short and never wait. */
+    /** Listener for a replica's events. Called on Ratis threads, so methods must be short and must not block. */
     public interface Events {
         /** This replica leads and has applied the first entry of the term. May propose. */
         void leaderReady(long term);
@@ -45,9 +46,9 @@ public final class ShardStateMachine extends LogStateMachine {
     private volatile boolean unwanted;
 
     /**
-     * Joins an opened engine to Ratis.
+     * Connects an opened engine to Ratis.
      *
-     * @param opened what is closed when the division closes
+     * @param opened the replica, which is closed when the division closes
      */
     public ShardStateMachine(OpenedReplica opened, SnapshotSchedule schedule, NanoClock clock, Events events) {
         super(opened.snapshots(), schedule, clock);
@@ -70,8 +71,8 @@ public final class ShardStateMachine extends LogStateMachine {
         return idle == null ? List.of() : idle;
     }
 
-    /** Its files are to be deleted: when it closes, nothing is written for the next start. */
-    public void closesForEver() {
+    /** Marks the replica for deletion: closing it writes nothing for the next start. */
+    public void markForDeletion() {
         unwanted = true;
     }
 
@@ -85,7 +86,7 @@ public final class ShardStateMachine extends LogStateMachine {
         EntryOutcome outcome = engine().apply(toShard(position), entry);
         if (outcome == null) {
             throw new EngineFailedException(
-                    "entry " + position + " was taken for an old one by the engine, which is at " + engine().applied());
+                    "the engine ignored entry " + position + " as already applied; it is at " + engine().applied());
         }
         return outcome;
     }
@@ -103,7 +104,10 @@ public final class ShardStateMachine extends LogStateMachine {
                 : new FinishedSnapshot(finished.path(), toLog(finished.position()), finished.sizeBytes());
     }
 
-    /** Without waiting: also before the division is closed, which waits for whatever is being applied. */
+    /**
+     * Cancels the running snapshot without blocking. Also called before closing the division, which waits for the
+     * current apply.
+     */
     @Override
     public void giveUpSnapshot() {
         engine().giveUpSnapshot();

@@ -1,4 +1,4 @@
-/** Joins the engine of a shard to Raft: the state machine, and the opening of a replica from what is on disk. */
+/** Connects a shard's engine to Raft: the state machine, and restoring a replica from disk. */
 @NullMarked
 package io.ringkv.server.raft;
 

@@ -9,7 +9,7 @@ import io.ringkv.server.shard.ShardMeta;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of a replica that is not open: it has no state. */
+/** The reader of a replica that is not open and therefore has no state. */
 final class ClosedShardReader implements ShardReader {
     static final ClosedShardReader INSTANCE = new ClosedShardReader();
 

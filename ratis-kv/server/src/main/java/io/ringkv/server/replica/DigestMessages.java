@@ -7,7 +7,7 @@ import io.ringkv.server.shard.Digest;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Digests as messages: sixteen bytes, the upper half first. */
+/** Converts digests to and from protobuf messages: sixteen bytes, the upper half first. */
 public final class DigestMessages {
     private static final int BYTES = 2 * Long.BYTES;
 
@@ -24,7 +24,7 @@ public final class DigestMessages {
                 .build();
     }
 
-    /** What a message says; null when it is not a digest. */
+    /** Parses a message; returns null if it does not hold a digest. */
     public static ReplicaDigests.@Nullable At read(DigestAt message) {
         if (message.getDigest().size() != BYTES) {
             return null;

@@ -8,6 +8,7 @@ import io.ringkv.raft.RaftDivision;
 import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
+import io.ringkv.server.shard.SessionTable;
 import io.ringkv.server.shard.ShardMeta;
 import java.util.List;
 import java.util.Set;
@@ -22,27 +23,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after every division at each tick: restores one that closed, keeps a failed replica from leading, begins a new shard,
- * lets idle sessions expire, moves snapshots on.
+ * Supervises every division on each tick: reopens closed divisions, keeps failed replicas from leading, proposes the
+ * first entry of new shards, expires idle sessions and drives snapshots.
  *
- * <p>{@link #tick} runs on one thread and never waits; what may wait goes to the control threads.
+ * <p>{@link #tick} runs on one thread and never blocks; blocking work goes to the control threads.
  */
 final class DivisionSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(DivisionSupervisor.class);
     private static final int EXPIRY_TICKS = 10;
-    /** As many as one entry may forget. */
-    private static final int MOST_EXPIRED = 64;
+    /** The number of sessions that one entry may expire. */
+    private static final int MAX_EXPIRED = SessionTable.MAX_EXPIRED_PER_ENTRY;
 
     private static final long STEP_DOWN_TIMEOUT_MILLIS = 2_000;
     /** A received snapshot begins to be loaded within milliseconds of the pause, unless something went wrong. */
-    private static final int MOST_PAUSED_TICKS = 60;
-    /** Should a leader have been wrong, it is found out after a minute or so. */
+    private static final int MAX_PAUSED_TICKS = 60;
+    /** An excluded replica is reopened after about a minute, in case the leader that excluded it was wrong. */
     private static final int EXCLUDED_TICKS = 240;
 
     private static final int QUARANTINE_TICKS = 240;
 
-    /** Ten minutes: what is in the way of its snapshots is a disk without room, and each attempt reads all of its log. */
-    private static final int WITHOUT_ROOM_TICKS = 2_400;
+    /** Ten minutes: a full disk is blocking the replica's snapshots, and each attempt reads its whole log. */
+    private static final int DISK_FULL_TICKS = 2_400;
 
     private static final long HANDOVER_TIMEOUT_MILLIS = 2_000;
 
@@ -75,7 +76,7 @@ final class DivisionSupervisor {
         this.control = control;
     }
 
-    /** Looks after all replicas once. */
+    /** Checks all replicas once. */
     void tick() {
         ticks++;
         for (HostedReplica replica : replicas.all()) {
@@ -106,28 +107,28 @@ final class DivisionSupervisor {
             return;
         }
         DivisionState state = division.state();
-        replica.lookForLeader(state);
+        replica.trackLeader(state);
         if (!state.closed()) {
-            replica.notes().wasClosed = false;
+            replica.supervisorState().wasClosed = false;
         }
         if (state.closed()) {
             onSeenClosed(replica, machine);
         } else if (pausedTooLong(replica, machine)) {
-            onClosed(replica, machine, "a received snapshot was never put in place");
+            onClosed(replica, machine, "a received snapshot was never installed");
         } else if (machine.fillsMemory()) {
-            LOG.error("event=replica-rests shard={} why=\"its log fills the memory\"", replica.shard());
-            opener.rest(
+            LOG.error("event=replica-suspended shard={} why=\"its log fills the memory\"", replica.shard());
+            opener.suspend(
                     replica,
-                    WITHOUT_ROOM_TICKS,
-                    "its log fills the memory of the server, as the disk has no room for a snapshot");
+                    DISK_FULL_TICKS,
+                    "its log fills the server's memory, because the disk has no space for a snapshot");
         } else if (replica.failure() != null) {
-            lookAfterFailed(replica);
+            handleFailed(replica);
         } else {
             machine.tickSnapshots();
             if (state.running() && state.ready()) {
                 tickLeader(replica, machine);
             } else if (state.leader() && machine.engine().isHeldUp()) {
-                // Elected while its snapshot holds it up, it can neither begin to serve nor hand over (Ratis:
+                // A leader elected while blocked by its snapshot can neither serve nor transfer leadership (Ratis:
                 // checkLeaderState).
                 machine.giveUpSnapshot();
             }
@@ -135,33 +136,34 @@ final class DivisionSupervisor {
     }
 
     private static boolean pausedTooLong(HostedReplica replica, ShardStateMachine machine) {
-        SupervisorState notes = replica.notes();
-        notes.pausedTicks = machine.isPaused() ? notes.pausedTicks + 1 : 0;
-        return notes.pausedTicks > MOST_PAUSED_TICKS;
+        SupervisorState tracked = replica.supervisorState();
+        tracked.pausedTicks = machine.isPaused() ? tracked.pausedTicks + 1 : 0;
+        return tracked.pausedTicks > MAX_PAUSED_TICKS;
     }
 
-    /** Ratis says why right after it has closed a division, so that is asked a tick later. */
+    /** Ratis reports the reason just after it closes a division, so the reason is checked one tick later. */
     private void onSeenClosed(HostedReplica replica, ShardStateMachine machine) {
-        SupervisorState notes = replica.notes();
-        notes.wasClosed = !notes.wasClosed;
-        if (notes.wasClosed) {
+        SupervisorState tracked = replica.supervisorState();
+        tracked.wasClosed = !tracked.wasClosed;
+        if (tracked.wasClosed) {
             return;
         }
         if (machine.toldToLeave()) {
             LOG.info("event=replica-excluded shard={} index={}", replica.shard(), machine.appliedIndex());
-            opener.rest(replica, EXCLUDED_TICKS, "the shard goes on without this replica, which waits to be cleaned");
+            opener.suspend(
+                    replica, EXCLUDED_TICKS, "this replica was removed from the shard and is waiting to be deleted");
         } else {
-            onClosed(replica, machine, "closed by itself");
+            onClosed(replica, machine, "closed unexpectedly");
         }
     }
 
     private void onClosed(HostedReplica replica, ShardStateMachine machine, String why) {
-        replica.notes().pausedTicks = 0;
+        replica.supervisorState().pausedTicks = 0;
         long index = machine.appliedIndex();
         if (replica.condition().closedAt(index) == SupervisorRules.Action.QUARANTINE) {
             LOG.error("event=replica-quarantined shard={} index={} why=\"{}\"", replica.shard(), index, why);
             metrics.quarantined();
-            opener.rest(replica, QUARANTINE_TICKS, why + " at index " + index + ", and again there");
+            opener.suspend(replica, QUARANTINE_TICKS, why + " at index " + index + ", repeatedly");
             return;
         }
         LOG.error("event=division-restored shard={} index={} why=\"{}\"", replica.shard(), index, why);
@@ -170,10 +172,10 @@ final class DivisionSupervisor {
     }
 
     /**
-     * A replica whose state has failed answers nothing. If its store or its disk is to blame the state is made anew from snapshot
-     * and log; an entry that cannot be applied could not be then either.
+     * A failed replica serves nothing. If its store or disk is at fault, the state is rebuilt from snapshot and log.
+     * That would not help with an entry that cannot be applied.
      */
-    void lookAfterFailed(HostedReplica replica) {
+    void handleFailed(HostedReplica replica) {
         String failure = replica.failure();
         if (failure == null || replica.condition().phase() != ReplicaCondition.Phase.OPEN) {
             return;
@@ -187,11 +189,11 @@ final class DivisionSupervisor {
     }
 
     /**
-     * A replica that cannot apply must not lead; it goes on voting and keeping the log, which the others may need. If all have
-     * failed at the same entry, nobody leads, and nothing spins.
+     * A replica that cannot apply must not lead, but it keeps voting and storing the log, which the others may need. If
+     * all replicas fail at the same entry, the shard stays leaderless instead of looping through elections.
      *
-     * <p>Looked after at every tick: one that is only being let in cannot be kept from elections yet, and an election under way
-     * may still be won.
+     * <p>Repeated on every tick: a replica that is still being added as a voter cannot be excluded from elections yet,
+     * and it may still win an election that is in progress.
      */
     private void keepFromLeading(HostedReplica replica) {
         RaftDivision division = replica.raftDivision();
@@ -199,7 +201,7 @@ final class DivisionSupervisor {
             return;
         }
         if (replica.condition().handleFailureOnce(replica.failure())) {
-            LOG.error("event=replica-keeps-from-leading shard={} failure=\"{}\"", replica.shard(), replica.failure());
+            LOG.error("event=replica-barred-from-leading shard={} failure=\"{}\"", replica.shard(), replica.failure());
         }
         control.execute(() -> {
             CompletableFuture<Void> unused = division.neverStandAgain();
@@ -217,33 +219,36 @@ final class DivisionSupervisor {
 
     private void tickLeader(HostedReplica replica, ShardStateMachine machine) {
         if (machine.engine().isHeldUp()) {
-            letAnotherLead(replica);
+            transferLeadership(replica);
         }
         ShardMeta meta = replica.meta();
-        boolean isTurn = ticks % EXPIRY_TICKS == 0;
+        boolean isDue = ticks % EXPIRY_TICKS == 0;
         if (meta == null) {
             begin(replica);
-        } else if (replica.notes().hasMoreIdle || isTurn) {
-            letExpire(replica, machine, meta);
+        } else if (replica.supervisorState().hasMoreIdle || isDue) {
+            expireIdleSessions(replica, machine, meta);
         }
-        if (isTurn) {
-            lookAfterVoters(replica);
+        if (isDue) {
+            checkVoters(replica);
         }
     }
 
-    private void letExpire(HostedReplica replica, ShardStateMachine machine, ShardMeta meta) {
+    private void expireIdleSessions(HostedReplica replica, ShardStateMachine machine, ShardMeta meta) {
         long now = replica.shardTimeMillis();
-        List<Long> idle = machine.idleSessions(now, MOST_EXPIRED);
+        List<Long> idle = machine.idleSessions(now, MAX_EXPIRED);
         if (!idle.isEmpty()) {
             propose(replica, "expire sessions", entries.expire(meta, now, idle));
         }
-        // Clients that come for one write each can open more than would expire otherwise.
-        replica.notes().hasMoreIdle = idle.size() == MOST_EXPIRED;
+        // Clients that connect for a single write can open sessions faster than the regular interval would expire them.
+        replica.supervisorState().hasMoreIdle = idle.size() == MAX_EXPIRED;
     }
 
-    /** Nobody is answered while applying waits for the end of a large snapshot; followers have written theirs before. */
-    private void letAnotherLead(HostedReplica replica) {
-        AtomicBoolean handingOver = replica.notes().handingOver;
+    /**
+     * Transfers leadership, because no request is answered while applying waits for a large snapshot. Followers have
+     * written their snapshots earlier.
+     */
+    private void transferLeadership(HostedReplica replica) {
+        AtomicBoolean handingOver = replica.supervisorState().handingOver;
         if (handingOver.compareAndSet(false, true)) {
             LOG.info("event=leader-held-up shard={} by=snapshot", replica.shard());
             control.execute(() -> {
@@ -256,8 +261,8 @@ final class DivisionSupervisor {
         }
     }
 
-    /** A leader that has forgotten a voter, twice in a row, steps down. */
-    private void lookAfterVoters(HostedReplica replica) {
+    /** Steps down if the leader is not replicating to one of the voters in two consecutive checks. */
+    private void checkVoters(HostedReplica replica) {
         RaftDivision division = replica.raftDivision();
         if (division == null) {
             return;
@@ -265,12 +270,12 @@ final class DivisionSupervisor {
         Set<Long> followers =
                 division.followers().stream().map(FollowerProgress::id).collect(Collectors.toSet());
         if (SupervisorRules.sendsToAll(division.state().voters(), self.value(), followers)) {
-            replica.notes().wasForgetful = false;
-        } else if (!replica.notes().wasForgetful) {
-            replica.notes().wasForgetful = true;
+            replica.supervisorState().missedVoter = false;
+        } else if (!replica.supervisorState().missedVoter) {
+            replica.supervisorState().missedVoter = true;
         } else {
-            replica.notes().wasForgetful = false;
-            LOG.warn("event=voter-forgotten shard={} followers={}", replica.shard(), followers);
+            replica.supervisorState().missedVoter = false;
+            LOG.warn("event=voter-not-replicated shard={} followers={}", replica.shard(), followers);
             control.execute(() -> log(replica, "step down", division.stepDown(STEP_DOWN_TIMEOUT_MILLIS)));
         }
     }
@@ -283,9 +288,9 @@ final class DivisionSupervisor {
         }
     }
 
-    /** One at a time per replica: the next tick sees what came of it. */
+    /** Keeps at most one proposal in flight per replica; the next tick sees its result. */
     private void propose(HostedReplica replica, String what, byte[] entry) {
-        AtomicBoolean proposing = replica.notes().proposing;
+        AtomicBoolean proposing = replica.supervisorState().proposing;
         if (!proposing.compareAndSet(false, true)) {
             return;
         }

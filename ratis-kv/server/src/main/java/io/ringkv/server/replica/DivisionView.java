@@ -5,13 +5,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the Raft division of a replica says of itself at one moment.
+ * A point-in-time view of a replica's Raft division.
  *
- * <p>Read in this order, which the barrier relies on: life cycle; term; role and readiness; term again ({@code
- * settled} says whether it was still the same); commit index; voters.
+ * <p>Read in this order, which the barrier relies on: life cycle; term; role and readiness; term again ({@code settled}
+ * says whether it was still the same); commit index; voters.
  *
  * @param running the division exists and its life cycle is RUNNING
- * @param lifeCycle name of the life cycle, for people
+ * @param lifeCycle human-readable life cycle state
  * @param term current Raft term
  * @param leader this replica believes that it leads in that term
  * @param ready it has applied the start-up entry of that term
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param commitIndex last committed index known here
  * @param voters voters of the newest configuration
  * @param previousVoters voters of the outgoing configuration while a change is under way, else empty
- * @param leaderHint who leads, as far as is known here
+ * @param leaderHint the leader, if this replica knows it
  */
 public record DivisionView(
         boolean running,

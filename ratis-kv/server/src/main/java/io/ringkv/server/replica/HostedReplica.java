@@ -28,13 +28,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One member of a group on this server, whether its division is open at the moment or not. The same object for as long as the
- * server hosts it; division and state machine come and go.
+ * A member of a Raft group on this server, whether or not its division is currently open. The object lives as long as
+ * the server hosts the replica, while its division and state machine may be replaced.
  *
- * <p>The division is read from a field that is set after the group was opened and cleared before it is closed. A reference
- * that outlives its division does no harm: a closed division is not RUNNING any more, and that is asked after its term.
+ * <p>The division field is set after the group is opened and cleared before it is closed. A stale reference is
+ * harmless: a closed division is no longer RUNNING, and that is checked after reading its term.
  *
- * <p>Threading: what {@link ShardReplica} offers, from any thread; the rest from the control threads.
+ * <p>Threading: the methods of {@link ShardReplica} may be called from any thread, the others from the control threads.
  */
 public final class HostedReplica implements ShardReplica {
     private static final Logger LOG = LoggerFactory.getLogger(HostedReplica.class);
@@ -57,21 +57,23 @@ public final class HostedReplica implements ShardReplica {
     private final NanoClock clock;
     private final Executor control;
     private final ReplicaCondition condition = new ReplicaCondition();
-    private final SupervisorState notes = new SupervisorState();
+    private final SupervisorState supervisorState = new SupervisorState();
     private final AtomicBoolean steppingDown = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
-    private volatile @Nullable ShardClock ledTime;
-    /** Highest replica epoch of a fence that was proposed here; written by the thread that obeys instructions. */
+    private volatile @Nullable ShardClock shardClock;
+    /** Highest replica epoch of a fence that was proposed here; written by the thread that executes instructions. */
     private volatile long fenceProposed;
 
-    /** When it was first seen that nobody is known to lead; 0 while somebody is, and while it is not open. */
+    /** When this replica first noticed that it knows no leader; 0 while it knows one or is not open. */
     private volatile long leaderlessSinceNanos;
 
     private volatile Voters voters = Voters.NONE;
     private volatile Voters previousVoters = Voters.NONE;
 
-    /** @param control runs what may wait */
+    /**
+     * @param control runs blocking work
+     */
     public HostedReplica(LedgerEntry entry, NanoClock clock, Executor control) {
         this.shard = entry.shard();
         this.incarnation = entry.incarnation();
@@ -95,22 +97,22 @@ public final class HostedReplica implements ShardReplica {
         return group;
     }
 
-    /** What the host is doing about it. */
+    /** The replica's lifecycle phase on this host. */
     public ReplicaCondition condition() {
         return condition;
     }
 
-    /** What its supervisor remembers of it. */
-    SupervisorState notes() {
-        return notes;
+    /** The state that the supervisor keeps for this replica. */
+    SupervisorState supervisorState() {
+        return supervisorState;
     }
 
-    /** From now on the division is this one. */
+    /** Installs a newly opened division. */
     void opened(ShardStateMachine newMachine, RaftDivision newDivision) {
         machine = newMachine;
         division = newDivision;
         if (newDivision.leadsAndIsReady()) {
-            // It was told so before it knew the shard's time.
+            // The leader-ready event arrived before the shard time could be read.
             beginLeading();
         }
     }
@@ -118,7 +120,7 @@ public final class HostedReplica implements ShardReplica {
     /** The division is about to be closed: from now on there is none; the state stays readable until it is closed. */
     void closing() {
         division = null;
-        ledTime = null;
+        shardClock = null;
         ShardStateMachine present = machine;
         if (present != null) {
             present.giveUpSnapshot();
@@ -133,7 +135,7 @@ public final class HostedReplica implements ShardReplica {
         return machine;
     }
 
-    /** What the division says of itself. */
+    /** The current state of the division. */
     DivisionState divisionState() {
         RaftDivision present = division;
         return present == null ? DivisionState.ABSENT : present.state();
@@ -165,8 +167,8 @@ public final class HostedReplica implements ShardReplica {
         return present != null && present.leadsAndIsReady() && failure() == null;
     }
 
-    /** Notes whether anybody is known to lead; called at every tick of the supervisor. */
-    void lookForLeader(DivisionState state) {
+    /** Records whether a leader is known; called on every supervisor tick. */
+    void trackLeader(DivisionState state) {
         boolean isLed = !state.running() || state.leader() || state.leaderHint() != 0;
         if (isLed) {
             leaderlessSinceNanos = 0;
@@ -209,7 +211,7 @@ public final class HostedReplica implements ShardReplica {
         return failed == null && present.engine().isDamaged() ? present.engine().failure() : failed;
     }
 
-    /** Whether the state failed because its store is damaged, so that making it anew would help. */
+    /** Whether the state failed because its store is corrupt, so that rebuilding it would help. */
     boolean isDamaged() {
         ShardStateMachine present = machine;
         return present != null && present.engine().isDamaged();
@@ -239,7 +241,7 @@ public final class HostedReplica implements ShardReplica {
         return present == null ? -1 : present.appliedIndex();
     }
 
-    /** What the shard knows of itself; null before its first entry, and while the replica is not served. */
+    /** The shard's applied metadata; null before its first entry, and while the replica is not served. */
     public @Nullable ShardMeta meta() {
         try {
             return reader().meta();
@@ -303,19 +305,19 @@ public final class HostedReplica implements ShardReplica {
         return fenceProposed;
     }
 
-    /** This replica leads from now on: the shard's time goes on from what its state says. */
+    /** Starts the shard clock from the applied shard time when this replica becomes leader. */
     void beginLeading() {
         ShardMeta meta = meta();
-        ledTime = new ShardClock(meta == null ? 0 : meta.shardTimeMillis(), clock);
+        shardClock = new ShardClock(meta == null ? 0 : meta.shardTimeMillis(), clock);
     }
 
     void endLeading() {
-        ledTime = null;
+        shardClock = null;
     }
 
     @Override
     public long shardTimeMillis() {
-        ShardClock led = ledTime;
+        ShardClock led = shardClock;
         if (led != null) {
             return led.millis();
         }

@@ -8,7 +8,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas a server hosts, by group and by shard. Thread-safe. */
+/** Indexes the replicas of a server by group and by shard. Thread-safe. */
 public final class HostedReplicas {
     private final ConcurrentHashMap<GroupId, HostedReplica> byGroup = new ConcurrentHashMap<>();
     private final ConcurrentSkipListMap<ShardId, HostedReplica> byShard = new ConcurrentSkipListMap<>();

@@ -10,8 +10,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Notes in the ledger what replicas have come to be and to hold by themselves: a joining one is a voter; so much was committed.
- * Both only make a later loss noticed and explained, so nothing waits for them. One thread.
+ * Records the progress of replicas in the ledger: that a joining replica has become a voter, and how much it has
+ * committed. Both only help to detect and explain a later data loss, so nothing waits for these updates. Not
+ * thread-safe.
  */
 final class LedgerUpdater {
     private final ServerId self;
@@ -25,11 +26,11 @@ final class LedgerUpdater {
     }
 
     /**
-     * Writes what is to be noted, all by one write, or nothing.
+     * Records all pending updates, if any, in one write.
      *
-     * @param floorStep what was committed is noted anew after so many entries
+     * @param floorStep the committed floor is updated after this many entries
      */
-    void keep(long floorStep) {
+    void update(long floorStep) {
         Map<GroupId, LedgerEntry> before = new HashMap<>();
         Map<GroupId, LedgerEntry> after = new HashMap<>();
         for (HostedReplica replica : replicas.all()) {
@@ -47,7 +48,7 @@ final class LedgerUpdater {
         }
     }
 
-    /** What the ledger is to say of a replica, by what its division says, and how much it has applied. */
+    /** Returns the updated ledger entry of a replica, given its division's state and its applied index. */
     static LedgerEntry noted(LedgerEntry entry, DivisionState division, long applied, long floorStep, ServerId self) {
         LedgerEntry noted = entry;
         boolean joined = entry.state() == LedgerEntry.State.JOINING
@@ -64,7 +65,7 @@ final class LedgerUpdater {
         return noted;
     }
 
-    /** What another thread has changed meanwhile is not touched: it may be about another replica of the group by now. */
+    /** Skips entries that another thread has changed meanwhile: they may now describe another replica of the group. */
     private static Ledger replace(Ledger present, Map<GroupId, LedgerEntry> before, Map<GroupId, LedgerEntry> after) {
         Ledger changed = present;
         for (LedgerEntry entry : present.entries().values()) {

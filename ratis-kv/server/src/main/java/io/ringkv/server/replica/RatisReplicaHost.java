@@ -50,16 +50,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All replicas of this server on one RaftServer.
+ * Hosts all replicas of this server on one RaftServer.
  *
- * <p>Threads of ours, whatever the number of replicas: one that ticks, and up to four that open, close and obey. What waits for
- * them is bounded by the number of replicas.
+ * <p>Regardless of the number of replicas, it uses one ticker thread and up to four control threads, which open and
+ * close replicas and execute instructions. Their queue is bounded by the number of replicas.
  */
 public final class RatisReplicaHost implements ReplicaHost {
     private static final Logger LOG = LoggerFactory.getLogger(RatisReplicaHost.class);
-    private static final int MOST_CONTROL_THREADS = 4;
+    private static final int MAX_CONTROL_THREADS = 4;
     private static final long CONTROL_END_SECONDS = 30;
-    /** The floor of what was committed is written anew after so many entries. */
+    /** The committed floor in the ledger is updated after this many entries. */
     private static final long FLOOR_STEP = 10_000;
 
     private final ReplicaHostConfig config;
@@ -70,14 +70,14 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final ScheduledThreadPoolExecutor ticker;
     private final LeadershipHandover handover;
     private final DivisionSupervisor supervisor;
-    private final LedgerUpdater keeper;
+    private final LedgerUpdater ledgerUpdater;
     private final InstructionFailures failures;
-    private final InstructionDispatcher desk;
+    private final InstructionDispatcher dispatcher;
     private final RaftNode node;
     private final AtomicBoolean closed = new AtomicBoolean();
     private boolean raftReportedDead;
 
-    /** What was not written may be missing after the next start, as after a crash. */
+    /** Set when a log write failed: data may be missing at the next start, as after a crash. */
     private volatile boolean logFailed;
 
     private RatisReplicaHost(
@@ -100,9 +100,10 @@ public final class RatisReplicaHost implements ReplicaHost {
         handover = new LeadershipHandover(config.clock(), config.electionTimeoutMaxMillis());
         supervisor = new DivisionSupervisor(
                 config.self(), replicas, ledger, opener, metrics, entries, handover, this::execute);
-        keeper = new LedgerUpdater(config.self(), ledger, replicas);
+        ledgerUpdater = new LedgerUpdater(config.self(), ledger, replicas);
         failures = new InstructionFailures(ledger);
-        desk = new InstructionDispatcher(ledger, actions(opener, entries, steps), failures, metrics, this::execute);
+        dispatcher =
+                new InstructionDispatcher(ledger, actions(opener, entries, steps), failures, metrics, this::execute);
         node = RaftNode.start(config.self().value(), settings(config, paths), opener::machineOf);
         opener.use(node);
         metrics.watch(node);
@@ -186,10 +187,10 @@ public final class RatisReplicaHost implements ReplicaHost {
 
     private static ThreadPoolExecutor newControl() {
         int threads =
-                Math.max(2, Math.min(MOST_CONTROL_THREADS, Runtime.getRuntime().availableProcessors()));
+                Math.max(2, Math.min(MAX_CONTROL_THREADS, Runtime.getRuntime().availableProcessors()));
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads("replica-control-"));
-        // None is started later: where there is no memory for a thread, work that others wait for would be lost.
+        // Start all threads up front: if one could not be created later, tasks that others wait for would be lost.
         pool.prestartAllCoreThreads();
         return pool;
     }
@@ -224,7 +225,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                         .processMustEnd("the Raft server closed itself", new IllegalStateException("not running"));
             }
             supervisor.tick();
-            keeper.keep(FLOOR_STEP);
+            ledgerUpdater.update(FLOOR_STEP);
         } catch (RuntimeException | Error e) {
             LOG.error("event=tick-failed", e);
         }
@@ -268,7 +269,7 @@ public final class RatisReplicaHost implements ReplicaHost {
 
     /** As {@link #obey}; false if the instruction was dropped unread. */
     boolean offer(long managerTerm, Instruction instruction) {
-        return !closed.get() && desk.obey(managerTerm, instruction);
+        return !closed.get() && dispatcher.obey(managerTerm, instruction);
     }
 
     @Override
@@ -308,19 +309,19 @@ public final class RatisReplicaHost implements ReplicaHost {
                         directory.force();
                     }
                 }
-                keeper.keep(1);
+                ledgerUpdater.update(1);
                 if (!logFailed) {
                     ledger.change(Ledger::stopped);
                 }
             } catch (IOException | RuntimeException e) {
-                LOG.warn("event=stop-not-noted", e);
+                LOG.warn("event=clean-shutdown-not-recorded", e);
             }
         }
     }
 
     /**
-     * Stops as if the process had been killed: nothing is handed away, noted as stopped in order, or kept that a kill would
-     * make worthless. For tests and fault drills in one process.
+     * Stops as if the process had been killed: transfers no leadership, records no clean shutdown, and deletes the
+     * stores, which a kill would invalidate. For tests and in-process fault injection.
      */
     public void closeAbruptly() {
         if (stopRaft()) {
@@ -338,8 +339,9 @@ public final class RatisReplicaHost implements ReplicaHost {
             return false;
         }
         replicas.all()
-                .forEach(replica -> replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server stops"));
-        // Never by an interrupt: it would close the files these threads are writing.
+                .forEach(
+                        replica -> replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server is stopping"));
+        // Never interrupt these threads: that would close the files they are writing.
         ticker.shutdown();
         control.shutdown();
         try {
@@ -352,7 +354,7 @@ public final class RatisReplicaHost implements ReplicaHost {
             Thread.currentThread().interrupt();
         }
         for (HostedReplica replica : replicas.all()) {
-            replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server stops");
+            replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server is stopping");
             replica.closing();
         }
         node.close();
@@ -367,7 +369,7 @@ public final class RatisReplicaHost implements ReplicaHost {
 
         @Override
         public void failed(HostedReplica replica, String reason) {
-            supervisor.lookAfterFailed(replica);
+            supervisor.handleFailed(replica);
         }
 
         @Override

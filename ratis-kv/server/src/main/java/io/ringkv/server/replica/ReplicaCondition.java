@@ -4,29 +4,29 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the host is doing about a replica: at most one thing at a time.
+ * Tracks a replica's lifecycle phase on its host, and ensures that only one task works on it at a time.
  *
  * <p>Thread-safe.
  */
 public final class ReplicaCondition {
-    /** Where a replica stands with its host. */
+    /** The lifecycle phase of a replica. */
     enum Phase {
-        /** It is being opened, or opened anew. */
+        /** It is being opened or reopened. */
         OPENING,
-        /** Its division was opened; the division itself says how it fares. */
+        /** Its division was opened; the division reports its own state. */
         OPEN,
         /** It could not be opened, or did not stay open, and is tried again after a while. */
         WAITING,
-        /** What it had is gone. */
+        /** It has lost persistent state. */
         LOST,
-        /** It is being deleted, for good. */
+        /** It is being deleted permanently. */
         REMOVING,
-        /** The server stops. */
+        /** The server is stopping. */
         STOPPED
     }
 
     private Phase phase = Phase.OPENING;
-    private String trouble = "";
+    private String problem = "";
     private long closedAt = SupervisorRules.NEVER;
     private boolean busy;
     private boolean failureHandled;
@@ -37,7 +37,7 @@ public final class ReplicaCondition {
     private int openFailures;
     private int waitTicks;
 
-    /** Claims the replica for some work; false when other work is being done. Whoever claims releases. */
+    /** Claims the replica for a task; returns false if another task holds it. The caller must call {@link #release}. */
     synchronized boolean claim() {
         if (busy || phase == Phase.STOPPED) {
             return false;
@@ -55,15 +55,15 @@ public final class ReplicaCondition {
     }
 
     /** Why it does not serve; empty when nothing is known to be wrong. */
-    synchronized String trouble() {
-        return trouble;
+    synchronized String problem() {
+        return problem;
     }
 
-    synchronized void enter(Phase newPhase, String newTrouble) {
+    synchronized void enter(Phase newPhase, String newProblem) {
         boolean mayChange = phase != Phase.STOPPED && (phase != Phase.REMOVING || newPhase == Phase.STOPPED);
         if (mayChange) {
             phase = newPhase;
-            trouble = newTrouble;
+            problem = newProblem;
         }
         if (newPhase == Phase.OPENING) {
             failureHandled = false;
@@ -82,10 +82,10 @@ public final class ReplicaCondition {
         return ++openFailures;
     }
 
-    /** It is tried again after so many ticks. */
-    synchronized void waitTicks(int ticks, String newTrouble) {
+    /** Schedules the next attempt after this many ticks. */
+    synchronized void waitTicks(int ticks, String newProblem) {
         waitTicks = ticks;
-        enter(Phase.WAITING, newTrouble);
+        enter(Phase.WAITING, newProblem);
     }
 
     /** One tick passed; true when it is time to try again. */
@@ -93,7 +93,7 @@ public final class ReplicaCondition {
         return phase == Phase.WAITING && --waitTicks <= 0;
     }
 
-    /** Notes a closure nobody asked for, and says what is to be done. */
+    /** Records an unexpected close and returns what to do about it. */
     synchronized SupervisorRules.Action closedAt(long appliedIndex) {
         SupervisorRules.Action action = SupervisorRules.onClosed(appliedIndex, closedAt);
         closedAt = appliedIndex;
@@ -101,11 +101,12 @@ public final class ReplicaCondition {
     }
 
     /**
-     * Whether a failed state is to be made anew now. To be asked at every tick while it has failed: what was in the way, such as a
-     * full disk, may go away.
+     * Whether a failed state should be rebuilt now. Call it on every tick while the state is failed, because the
+     * obstacle, such as a full disk, may go away.
      *
-     * @param appliedIndex where it failed
-     * @param canReopen whether it could be opened again. Asked once several attempts were in vain: closed it has no vote
+     * @param appliedIndex the index at which it failed
+     * @param canReopen whether reopening can succeed. Checked after several failed rebuilds, because a closed replica
+     *     cannot vote
      */
     synchronized boolean mayRebuild(long appliedIndex, BooleanSupplier canReopen) {
         if (!failureJudged) {
@@ -114,11 +115,11 @@ public final class ReplicaCondition {
             rebuilds = SupervisorRules.rebuildsOnFailure(appliedIndex, failedAt, rebuilds);
             failedAt = Math.max(failedAt, appliedIndex);
         }
-        return rebuilds <= SupervisorRules.MOST_REBUILDS
+        return rebuilds <= SupervisorRules.MAX_REBUILDS
                 || (++ticksFailed >= SupervisorRules.TICKS_UNTIL_NEXT_REBUILD && canReopen.getAsBoolean());
     }
 
-    /** True for the first who asks since the replica was opened. */
+    /** Returns true only for the first call with a failure since the replica was opened. */
     synchronized boolean handleFailureOnce(@Nullable String failure) {
         if (failure == null || failureHandled) {
             return false;

@@ -7,7 +7,7 @@ import io.ringkv.rpc.ReplicaReport;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** All replicas of this server: the one RaftServer, the replica ledger, and the supervisor of divisions. */
+/** Hosts all replicas of this server: owns the RaftServer, the replica ledger and the division supervisor. */
 public interface ReplicaHost extends AutoCloseable {
     /** Replica of a shard that this server serves (ledger state MEMBER or PREPARED), or null. */
     @Nullable
@@ -21,15 +21,15 @@ public interface ReplicaHost extends AutoCloseable {
     List<ShardReplica> replicas();
 
     /**
-     * Obeys an instruction of the manager. Returns at once; what came of it shows in {@link #reports()}.
+     * Executes an instruction from the manager. Returns immediately; the result appears in {@link #reports()}.
      *
-     * <p>Refused (logged, counted, no effect) when the manager term or the replica epoch is below what the ledger
-     * holds, or when the ledger knows the incarnation already and the action is a creation. Dropped unread while
-     * another instruction for the same group is being obeyed: the manager repeats it.
+     * <p>The instruction is rejected (logged and counted, with no effect) if its manager term or replica epoch is below
+     * the ledger's, or if it creates an incarnation that the ledger already knows. It is dropped while another
+     * instruction for the same group is running; the manager repeats it.
      */
     void obey(long managerTerm, Instruction instruction);
 
-    /** What every replica in the ledger says of itself now, ordered by shard. */
+    /** The current report of every replica in the ledger, ordered by shard. */
     List<ReplicaReport> reports();
 
     /** Highest manager term ever accepted, from the ledger. */
@@ -38,10 +38,10 @@ public interface ReplicaHost extends AutoCloseable {
     /** Number of replicas in the ledger. */
     int ledgerReplicas();
 
-    /** Hands all leaderships away (bounded by {@code timeoutMillis}), so that clients notice nothing of the stop. */
+    /** Transfers all leaderships within {@code timeoutMillis}, so that a shutdown does not disrupt clients. */
     void handLeadershipAway(long timeoutMillis);
 
-    /** Stops the RaftServer and closes all engines in good order. */
+    /** Stops the RaftServer and closes all engines cleanly. */
     @Override
     void close();
 }

@@ -10,24 +10,24 @@ import java.time.InstantSource;
 import java.util.Objects;
 
 /**
- * What a replica host needs to know.
+ * The configuration of a replica host.
  *
  * @param self this server
- * @param dataDirectory where everything lies; owned by this process alone
- * @param hasJoined whether the cluster knows this server from before: then it has a ledger, or has lost it
+ * @param dataDirectory directory for all persistent state; owned by this process alone
+ * @param hasJoined whether this server has joined a cluster, in which case a missing ledger has been lost
  * @param host address to listen on for Raft
  * @param port port to listen on for Raft; 0 = any free one
  * @param electionTimeoutMinMillis lower bound of the election timeout
  * @param electionTimeoutMaxMillis upper bound of the election timeout
- * @param freeSpaceMinBytes a replica is not opened with less disk space than this
+ * @param freeSpaceMinBytes free disk space required to open a replica
  * @param snapshots when replicas take snapshots
- * @param snapshotBytesPerSecond most that this server sends of snapshots, to all others together
- * @param tickMillis how often divisions are looked after
- * @param engines makes the engines of the replicas
+ * @param snapshotBytesPerSecond maximum total rate at which this server sends snapshots
+ * @param tickMillis how often divisions are checked
+ * @param engines creates the engines of the replicas
  * @param clock for durations
- * @param wallClock time of day for the headers of entries, which people read and nothing depends on
- * @param bootIds tells runs of the host's operating system apart
- * @param incidents who is told of what the process should end for
+ * @param wallClock supplies the timestamp in entry headers, which is for diagnostics only
+ * @param bootIds supplies the host's boot id, to detect reboots
+ * @param incidents notified of fatal errors
  */
 public record ReplicaHostConfig(
         ServerId self,
@@ -46,7 +46,7 @@ public record ReplicaHostConfig(
         InstantSource wallClock,
         BootIdSource bootIds,
         Incidents incidents) {
-    /** Told of what cannot be lived with. */
+    /** Listener for fatal errors. */
     @FunctionalInterface
     public interface Incidents {
         /** The disk, or Ratis itself, failed so that the process must end. Called once or more, on any thread. */

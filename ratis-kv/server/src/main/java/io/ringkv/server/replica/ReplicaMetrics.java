@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.raft.RaftNode;
 
-/** What happened to the replicas of this server, counted. No series per shard. */
+/** Counters of replica events on this server. There are no per-shard series. */
 public final class ReplicaMetrics {
     private final MeterRegistry registry;
     private final Counter restored;
@@ -17,25 +17,24 @@ public final class ReplicaMetrics {
     public ReplicaMetrics(MeterRegistry registry) {
         this.registry = registry;
         restored = counter(
-                registry, "ringkv_replica_restored_total", "Divisions that closed by themselves and were reopened");
+                registry, "ringkv_replica_restored_total", "Divisions that closed unexpectedly and were reopened");
         quarantined = counter(
                 registry,
                 "ringkv_replica_quarantined_total",
-                "Replicas that stay closed until the server is restarted");
-        lost = counter(registry, "ringkv_replica_lost_total", "Replicas whose acknowledged data was not found again");
-        failed = counter(registry, "ringkv_replica_failed_total", "Replicas that met an entry they could not apply");
-        refused =
-                counter(registry, "ringkv_instruction_refused_total", "Instructions of the manager that were refused");
+                "Replicas that were quarantined after closing repeatedly at the same index");
+        lost = counter(registry, "ringkv_replica_lost_total", "Replicas that lost acknowledged data");
+        failed = counter(registry, "ringkv_replica_failed_total", "Replicas that failed to apply an entry");
+        refused = counter(registry, "ringkv_instruction_refused_total", "Manager instructions that were rejected");
     }
 
     private static Counter counter(MeterRegistry registry, String name, String description) {
         return Counter.builder(name).description(description).register(registry);
     }
 
-    /** Counts what this node sends; it must live as long as the registry is asked. */
+    /** Registers the node's snapshot traffic. The node must stay reachable for as long as the registry is in use. */
     void watch(RaftNode node) {
         var unused = FunctionCounter.builder("ringkv_snapshot_sent_bytes_total", node, RaftNode::snapshotBytesSent)
-                .description("Bytes of snapshots that were sent to replicas that catch up")
+                .description("Snapshot bytes sent to replicas that are catching up")
                 .register(registry);
     }
 
@@ -57,17 +56,5 @@ public final class ReplicaMetrics {
 
     public void refused() {
         refused.increment();
-    }
-
-    double restoredCount() {
-        return restored.count();
-    }
-
-    double quarantinedCount() {
-        return quarantined.count();
-    }
-
-    double refusedCount() {
-        return refused.count();
     }
 }

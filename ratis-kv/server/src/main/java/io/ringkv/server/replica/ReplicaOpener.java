@@ -22,14 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens replicas, and opens them anew: first the engine, from what is on disk, then the group in Ratis. Several engines are
- * opened at a time (they may load snapshots); Ratis opens one group after the other.
+ * Opens and reopens replicas: first the engine, from disk, then the group in Ratis. Several engines are opened in
+ * parallel, since they may load snapshots; Ratis opens groups one at a time.
  *
- * <p>Every piece of work claims its replica, so that two never work on one. The number of waiting pieces is bounded by the
- * number of replicas.
+ * <p>Every task claims its replica, so two tasks never work on the same one, and the number of queued tasks is bounded
+ * by the number of replicas.
  */
 public final class ReplicaOpener {
-    /** What a replica tells its host. */
+    /** Callbacks from a replica to its host. */
     interface Owner {
         /** Called on Ratis' threads: must be short. */
         void leaderReady(HostedReplica replica);
@@ -69,12 +69,12 @@ public final class ReplicaOpener {
         this.owner = owner;
     }
 
-    /** The node on which groups are opened; to be told once, before the first one. */
+    /** Sets the node on which groups are opened. Call it once, before opening the first group. */
     void use(RaftNode raftNode) {
         node = raftNode;
     }
 
-    /** Makes the state machine of a group that is being opened: the one whose engine was opened for it. */
+    /** Returns the state machine that was prepared for a group that is being opened. */
     LogStateMachine machineOf(GroupId group) {
         return Objects.requireNonNull(machines.remove(group), () -> "group " + group + " was not prepared");
     }
@@ -95,7 +95,7 @@ public final class ReplicaOpener {
         }
     }
 
-    /** Does something for which the replica was claimed, in the background. However that fails, the claim is given back. */
+    /** Runs a task for a claimed replica in the background. If the task throws, the claim is released. */
     private void work(HostedReplica replica, Runnable task) {
         control.execute(() -> {
             try {
@@ -107,7 +107,7 @@ public final class ReplicaOpener {
     }
 
     /**
-     * Closes a division, or what is left of one that closed by itself, and opens it anew, in the background.
+     * Closes a division, or cleans up one that closed unexpectedly, and reopens it, in the background.
      *
      * @return false when other work is being done on the replica
      */
@@ -129,8 +129,8 @@ public final class ReplicaOpener {
         return true;
     }
 
-    /** Closes what is left of a division and leaves it so for a while, in the background. */
-    void rest(HostedReplica replica, int ticks, String why) {
+    /** Closes a division in the background and keeps it closed for the given number of ticks. */
+    void suspend(HostedReplica replica, int ticks, String why) {
         if (replica.condition().claim()) {
             replica.condition().enter(ReplicaCondition.Phase.OPENING, why);
             work(replica, () -> {
@@ -161,20 +161,20 @@ public final class ReplicaOpener {
     public CompletableFuture<Void> closeForRemoval(HostedReplica replica) {
         ShardStateMachine machine = replica.machine();
         if (machine != null) {
-            machine.closesForEver();
+            machine.markForDeletion();
         }
         replica.closing();
         return raft().close(replica.group(), false);
     }
 
     /**
-     * Closes an open replica and gives up what it has: it is LOST from then on.
+     * Closes an open replica and discards its data: it is LOST from then on.
      *
      * @return completes with false when other work is being done on it
      */
-    public CompletableFuture<Boolean> giveUp(HostedReplica replica, LedgerEntry entry, String reason) {
+    public CompletableFuture<Boolean> discard(HostedReplica replica, LedgerEntry entry, String reason) {
         if (!replica.condition().claim()) {
-            return InstructionAction.LEFT;
+            return InstructionAction.SKIPPED;
         }
         replica.closing();
         return raft().close(replica.group(), false)
@@ -190,9 +190,9 @@ public final class ReplicaOpener {
     @FunctionalInterface
     public interface Work {
         /**
-         * Does it.
+         * Runs the work.
          *
-         * @throws IOException then the replica is opened again
+         * @throws IOException if it fails; the replica is then reopened
          */
         void run() throws IOException, LostReplicaException;
     }
@@ -204,7 +204,7 @@ public final class ReplicaOpener {
      */
     public CompletableFuture<Boolean> replace(HostedReplica replica, Work work) {
         if (!replica.condition().claim()) {
-            return InstructionAction.LEFT;
+            return InstructionAction.SKIPPED;
         }
         replica.condition().enter(ReplicaCondition.Phase.OPENING, "its shard is being recovered from it");
         replica.closing();
@@ -265,8 +265,8 @@ public final class ReplicaOpener {
     }
 
     /**
-     * A log that is damaged in its middle cannot be continued from: the replica is dropped, and made anew from the others. What
-     * a crash has cut at the end is no damage, and a disk that fails may recover.
+     * A log that is corrupt in the middle is unusable, so the replica is dropped and later rebuilt from the others. A
+     * tail torn by a crash does not count as corruption, and a failing disk may recover.
      */
     private void loseIfDamaged(HostedReplica replica, LedgerEntry entry, Throwable failure) {
         String damage;
@@ -295,8 +295,9 @@ public final class ReplicaOpener {
     }
 
     /**
-     * The group was opened, but with a lower term than its directory held: Ratis made it anew without a word, because the
-     * directory went away in between (Ratis: {@code StorageImplUtils.Op#recover}). It must not take part for a moment longer.
+     * Handles a group that opened with a lower term than its directory held. The directory disappeared in between, and
+     * Ratis silently recreated it (Ratis: {@code StorageImplUtils.Op#recover}). The replica must leave the group
+     * immediately.
      */
     private void loseBlank(HostedReplica replica, LedgerEntry entry, long term) {
         CompletableFuture<Void> unused = raft().close(replica.group(), false)
@@ -307,21 +308,23 @@ public final class ReplicaOpener {
     private ShardStateMachine prepare(HostedReplica replica, LedgerEntry entry)
             throws IOException, LostReplicaException {
         GroupDirectory log = GroupDirectory.of(paths.raft(), entry.group());
-        RestartRules.Found found = ReplicaRestart.look(log, entry, raft().id());
+        RestartRules.Found found = ReplicaRestart.inspect(log, entry, raft().id());
         if (found != RestartRules.Found.COMPLETE) {
-            // Since the server has started; Ratis would make it anew without a word.
+            // Lost since the server started; Ratis would silently recreate it.
             throw new LostReplicaException(RestartRules.reason(found));
         }
         boolean joining = entry.state() == LedgerEntry.State.JOINING;
         if (joining && !log.keepsTermAndVote(raft().id())) {
-            // That of a member is raised when it is opened; with a raised one nobody can be let in (see RaftMetaFile).
-            throw new LostReplicaException("its term and vote are not those that it answered with");
+            // A member's term is raised on opening, but a replica with a raised term cannot be added as a voter (see
+            // RaftMetaFile).
+            throw new LostReplicaException("its term and vote differ from those that it reported to its peers");
         }
         if (joining
                 && log.newestConfiguration().index() < entry.absentAt()
                 && log.newestConfigurationNames(raft().id())) {
-            // Ratis would take it for a voter at once (Ratis: RaftServerImpl#start).
-            throw new LostReplicaException("what it was sent of the log so far is about a replica that it had before");
+            // Ratis would treat it as a voter at once (Ratis: RaftServerImpl#start).
+            throw new LostReplicaException(
+                    "the part of the log received so far refers to an earlier replica on this server");
         }
         OpenedReplica opened = OpenedReplica.open(
                 new OpenedReplica.Place(
@@ -336,7 +339,7 @@ public final class ReplicaOpener {
         try {
             restart.lose(entry, reason);
         } catch (IOException | RuntimeException e) {
-            LOG.error("event=lost-replica-not-set-aside shard={}", replica.shard(), e);
+            LOG.error("event=lost-replica-not-quarantined shard={}", replica.shard(), e);
         }
         replica.condition().release();
     }
@@ -379,11 +382,11 @@ public final class ReplicaOpener {
             if (wasMember) {
                 control.execute(() -> {
                     LedgerEntry entry = Objects.requireNonNull(ledger.entry(replica.group()), "ledger entry");
-                    var unused = giveUp(replica, entry, how);
+                    var unused = discard(replica, entry, how);
                 });
             } else {
-                // What others remember is of the replica that was here before this one was made.
-                LOG.info("event=replica-behind-its-past shard={} how=\"{}\"", replica.shard(), how);
+                // The acknowledged entries belong to an earlier replica on this server, not to this one.
+                LOG.info("event=replica-behind-predecessor shard={} how=\"{}\"", replica.shard(), how);
             }
         }
 

@@ -15,14 +15,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Where the replicas of a server lie in its data directory.
+ * The locations of replica files in a server's data directory.
  *
  * @param data the data directory
  */
 public record ReplicaPaths(Path data) {
     private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
-    /** What this server is to which groups. */
+    /** The replica ledger. */
     Path ledger() {
         return data.resolve("ledger");
     }
@@ -42,12 +42,12 @@ public record ReplicaPaths(Path data) {
         return stores().resolve(group.toString());
     }
 
-    /** What was set aside, for people to look at. */
+    /** Quarantined group directories, kept for inspection. */
     Path quarantine() {
         return data.resolve("quarantine");
     }
 
-    /** Where Ratis would put what it removes; it is never told to. */
+    /** Where Ratis would move removed groups; RingKV never asks it to. */
     Path removed() {
         return data.resolve("removed");
     }
@@ -67,7 +67,7 @@ public record ReplicaPaths(Path data) {
         try (DirectoryStream<Path> directories = Files.newDirectoryStream(raft(), Files::isDirectory)) {
             for (Path directory : directories) {
                 String name = String.valueOf(directory.getFileName());
-                // Others are not a group's, like one that was being made when the server stopped.
+                // Skip other directories, such as one that was being created when the server stopped.
                 if (GROUP.matcher(name).matches()) {
                     groups.add(GroupId.parse(name));
                 }
@@ -76,7 +76,10 @@ public record ReplicaPaths(Path data) {
         return groups;
     }
 
-    /** Stores of other groups than these, and directories that were never finished: the server stopped before they were deleted. */
+    /**
+     * Returns the stores of groups other than these, and unfinished directories. Both remain if the server stopped
+     * before deleting them.
+     */
     List<Path> leftovers(Collection<GroupId> members) throws IOException {
         Set<String> wanted = members.stream().map(GroupId::toString).collect(Collectors.toSet());
         List<Path> leftovers = new ArrayList<>();
@@ -99,7 +102,7 @@ public record ReplicaPaths(Path data) {
     }
 
     /** Moves a group's directory to the quarantine, durably, and deletes its store. */
-    public void setAside(GroupId group) throws IOException {
+    public void moveToQuarantine(GroupId group) throws IOException {
         Path target = quarantine().resolve(group.toString());
         for (int number = 2; Files.exists(target); number++) {
             target = quarantine().resolve(group + "." + number);

@@ -14,11 +14,13 @@ import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
-/** Says in a message what is known of one replica. */
+/** Builds the report on one replica that is sent to the manager. */
 final class ReplicaReports {
     private ReplicaReports() {}
 
-    /** @param instructionFailure what came of the last instruction that could not be carried out; empty = nothing */
+    /**
+     * @param instructionFailure why the last instruction failed; empty if it did not
+     */
     static ReplicaReport of(LedgerEntry entry, @Nullable HostedReplica replica, String instructionFailure) {
         ReplicaReport.Builder report = ReplicaReport.newBuilder()
                 .setShard(entry.shard().value())
@@ -30,11 +32,9 @@ final class ReplicaReports {
         if (replica == null || entry.state() == LedgerEntry.State.LOST) {
             return report.setLifeCycle("ABSENT").setFailure(entry.reason()).build();
         }
-        // All of it changes meanwhile, so in this order: the fence that was applied, then who is staged, then the
-        // voters. Whoever
-        // is no longer staged then shows among the voters, if it became one; and under an older fence nobody is staged
-        // after
-        // that fence was applied.
+        // These values change concurrently, so the order matters: the applied fence, then the staged server, then the
+        // voters. A server that is no longer staged then appears among the voters if it became one, and no server is
+        // staged under an older fence once the reported fence has been applied.
         addState(report, replica);
         addDivision(report, replica);
         return report.build();
@@ -65,7 +65,7 @@ final class ReplicaReports {
                 .setConfigurationTransitional(!state.previousVoters().isEmpty())
                 .setConfigurationIndex(Math.max(0, state.configurationIndex()))
                 .setConfigurationCommitted(state.configurationCommitted())
-                .setFailure(failure != null ? failure : condition.trouble());
+                .setFailure(failure != null ? failure : condition.problem());
         if (division != null) {
             LogPosition last = division.lastLogged();
             report.setLastLogTerm(Math.max(0, last.term())).setLastLogIndex(Math.max(0, last.index()));

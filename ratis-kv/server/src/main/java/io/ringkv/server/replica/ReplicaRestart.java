@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts the disk of a server in agreement with its ledger, before any group is opened: what {@link RestartRules} say is done
- * here. Each step may be interrupted and is done again at the next start.
+ * Reconciles a server's disk with its ledger before any group is opened, by carrying out the decisions of
+ * {@link RestartRules}. Every step may be interrupted, and is then repeated at the next start.
  */
 final class ReplicaRestart {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRestart.class);
@@ -41,32 +41,32 @@ final class ReplicaRestart {
      * @return members to be opened
      */
     List<LedgerEntry> run(String bootId) throws IOException {
-        boolean disorder = ledger.present().hostStoppedInDisorder(bootId);
-        if (disorder) {
+        boolean unclean = ledger.present().hadUncleanShutdown(bootId);
+        if (unclean) {
             LOG.warn(
-                    "event=host-stopped-in-disorder boot={} before={}",
+                    "event=unclean-shutdown boot={} before={}",
                     bootId,
                     ledger.present().bootId());
         }
         List<LedgerEntry> members = new ArrayList<>();
         for (LedgerEntry entry : List.copyOf(ledger.present().entries().values())) {
-            if (settle(entry, disorder)) {
+            if (settle(entry, unclean)) {
                 members.add(entry);
             }
         }
         TreeSet<GroupId> unknown = new TreeSet<>(paths.groupsOnDisk());
         unknown.removeAll(ledger.present().entries().keySet());
         for (GroupId group : unknown) {
-            LOG.warn("event=orphan-set-aside group={}", group);
-            paths.setAside(group);
+            LOG.warn("event=orphan-quarantined group={}", group);
+            paths.moveToQuarantine(group);
         }
         deleteLeftovers(members.stream().map(LedgerEntry::group).toList());
-        // Only now: if the server stops before this point, the terms are raised once more, which does no harm.
+        // Record this last: if the server stops before this point, the terms are raised once more, which is harmless.
         ledger.change(present -> present.running(bootId));
         return members;
     }
 
-    /** They only take room: what cannot be deleted keeps no replica from starting. */
+    /** Leftovers only waste space, so a failure to delete them does not keep any replica from starting. */
     private void deleteLeftovers(List<GroupId> members) {
         try {
             for (Path leftover : paths.leftovers(members)) {
@@ -78,12 +78,12 @@ final class ReplicaRestart {
         }
     }
 
-    private boolean settle(LedgerEntry entry, boolean disorder) throws IOException {
+    private boolean settle(LedgerEntry entry, boolean unclean) throws IOException {
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
-        RestartRules.Found found = look(directory, entry, self.value());
-        RestartRules.Action action = RestartRules.decide(entry.state(), found, disorder);
+        RestartRules.Found found = inspect(directory, entry, self.value());
+        RestartRules.Action action = RestartRules.decide(entry.state(), found, unclean);
         if (action == RestartRules.Action.DISCARD && isRecoveredFrom(entry)) {
-            action = RestartRules.Action.SET_ASIDE;
+            action = RestartRules.Action.QUARANTINE;
         }
         switch (action) {
             case NOTHING -> {}
@@ -96,20 +96,21 @@ final class ReplicaRestart {
                 DurableFiles.deleteTree(directory.path());
                 DurableFiles.deleteTree(paths.store(entry.group()));
             }
-            case SET_ASIDE -> {
+            case QUARANTINE -> {
                 LOG.warn(
-                        "event=replica-set-aside shard={} group={} state={}",
+                        "event=replica-directory-quarantined shard={} group={} state={}",
                         entry.shard(),
                         entry.group(),
                         entry.state());
-                paths.setAside(entry.group());
+                paths.moveToQuarantine(entry.group());
             }
             case LOSE -> lose(entry, RestartRules.reason(found));
             case OPEN -> {
                 return true;
             }
             case RAISE_TERM_AND_OPEN -> {
-                // In a later term a leader may have removed what was acknowledged: now it shows, and never again.
+                // Check for a lost log tail before raising the term. Afterwards it cannot be detected, because the
+                // leader of a later term may have removed acknowledged entries.
                 String lost = lossOf(directory);
                 if (lost != null) {
                     lose(entry, lost);
@@ -122,7 +123,10 @@ final class ReplicaRestart {
         return false;
     }
 
-    /** What a log lacks, or how it is damaged; null if it is whole. One that is damaged keeps no other replica from starting. */
+    /**
+     * Describes what the log has lost or how it is corrupt; null if it is intact. A corrupt log does not keep other
+     * replicas from starting.
+     */
     static @Nullable String lossOf(GroupDirectory directory) {
         try {
             return LostTail.of(directory);
@@ -134,16 +138,18 @@ final class ReplicaRestart {
     private static @Nullable String damageOf(GroupDirectory directory) {
         try {
             String damage = directory.log().damage();
-            // All of it could be read just now: the disk has recovered.
+            // The whole log was readable this time, so the disk has recovered.
             return damage != null ? damage : LostTail.of(directory);
         } catch (IOException e) {
-            // Such as a sector that was being written when the power failed. If all of the disk fails, the ledger does
-            // too.
+            // For example, a sector that was being written when the power failed. If the whole disk fails, so does the
+            // ledger.
             return "its log cannot be read: " + e.getMessage();
         }
     }
 
-    /** Whether a later life of its shard was made here out of this one, whose log is to be kept for people. */
+    /**
+     * Whether a later incarnation of the shard was recovered from this replica, whose log is then kept for inspection.
+     */
     private boolean isRecoveredFrom(LedgerEntry entry) {
         return entry.state() == LedgerEntry.State.REMOVED
                 && ledger.present().entries().values().stream()
@@ -153,19 +159,19 @@ final class ReplicaRestart {
     }
 
     /**
-     * What is there of a replica. Term and vote of a member are made anew if it is known what they were; those of one that joins cannot be
-     * (see {@link RestartRules}).
+     * Inspects a replica's directory. A member's term and vote are restored if they are known; those of a joining
+     * replica cannot be (see {@link RestartRules}).
      */
-    static RestartRules.Found look(GroupDirectory directory, LedgerEntry entry, long self) throws IOException {
-        RestartRules.Found found = look(directory);
+    static RestartRules.Found inspect(GroupDirectory directory, LedgerEntry entry, long self) throws IOException {
+        RestartRules.Found found = inspect(directory);
         boolean isRestored = found == RestartRules.Found.NO_TERM_AND_VOTE
                 && entry.state() == LedgerEntry.State.MEMBER
                 && LostTermAndVote.restore(directory, self);
         return isRestored ? RestartRules.Found.COMPLETE : found;
     }
 
-    /** A file that is damaged is as good as none: this replica has forgotten, the others of the server have not. */
-    static RestartRules.Found look(GroupDirectory directory) throws IOException {
+    /** A corrupt file counts as missing: this replica is lost, but the server's other replicas are not affected. */
+    static RestartRules.Found inspect(GroupDirectory directory) throws IOException {
         if (!directory.exists()) {
             return RestartRules.Found.NOTHING;
         }
@@ -179,6 +185,6 @@ final class ReplicaRestart {
             LedgerEntry now = present.entries().getOrDefault(entry.group(), entry);
             return present.with(now.withState(LedgerEntry.State.LOST, reason));
         });
-        paths.setAside(entry.group());
+        paths.moveToQuarantine(entry.group());
     }
 }

@@ -4,13 +4,13 @@ import io.ringkv.server.replica.ledger.Ledger;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 
 /**
- * What becomes of a replica when its server starts, by what the ledger and the disk say. Pure.
+ * Decides at server startup what happens to a replica, based on the ledger and the disk. Pure.
  *
- * <p>The fear behind each rule: a member that forgot its term, its votes or its log is let in as a voter, and with it a
- * leader is elected, or an entry acknowledged, that the others know nothing of.
+ * <p>The rules prevent a member that has lost its term, vote or log from acting as a voter, which could elect a leader
+ * or commit an entry without a real majority.
  */
 final class RestartRules {
-    /** What the disk says of a group's directory. */
+    /** What was found in a group's directory. */
     enum Found {
         /** There is none. */
         NOTHING,
@@ -24,14 +24,14 @@ final class RestartRules {
     enum Action {
         /** Open the group. */
         OPEN,
-        /** Raise its term first, as votes may have been lost with the power, then open it. */
+        /** Raise its term first, as votes may have been lost in a power failure, then open it. */
         RAISE_TERM_AND_OPEN,
-        /** Write LOST into the ledger, then set the directory aside. */
+        /** Write LOST into the ledger, then quarantine the directory. */
         LOSE,
         /** Delete the directory: nothing was ever acknowledged from it, or it was to be deleted anyway. */
         DISCARD,
-        /** Set the directory aside: no member belongs to it. */
-        SET_ASIDE,
+        /** Quarantine the directory: it belongs to no member. */
+        QUARANTINE,
         /** Nothing is there, and nothing should be. */
         NOTHING
     }
@@ -41,37 +41,36 @@ final class RestartRules {
     /**
      * Decides.
      *
-     * @param hostStoppedInDisorder see {@link Ledger#hostStoppedInDisorder}
+     * @param hadUncleanShutdown see {@link Ledger#hadUncleanShutdown}
      */
-    static Action decide(LedgerEntry.State state, Found found, boolean hostStoppedInDisorder) {
+    static Action decide(LedgerEntry.State state, Found found, boolean hadUncleanShutdown) {
         return switch (state) {
             case PREPARED -> found == Found.NOTHING ? Action.NOTHING : Action.DISCARD;
             case REMOVED -> found == Found.NOTHING ? Action.NOTHING : Action.DISCARD;
             case LOST -> orphan(found);
-            // Perhaps a voter already. If votes may have been lost, it cannot go on: its term would have to be raised
-            // above
-            // that of the leader who is letting it in, and never could be let in (see RaftMetaFile).
-            case JOINING -> found == Found.COMPLETE && !hostStoppedInDisorder ? Action.OPEN : Action.LOSE;
+            // It may already be a voter. If votes may have been lost it cannot continue: its term would have to be
+            // raised above that of the leader that is adding it, and then it could never be added (see RaftMetaFile).
+            case JOINING -> found == Found.COMPLETE && !hadUncleanShutdown ? Action.OPEN : Action.LOSE;
             case MEMBER -> {
                 if (found != Found.COMPLETE) {
                     yield Action.LOSE;
                 }
-                yield hostStoppedInDisorder ? Action.RAISE_TERM_AND_OPEN : Action.OPEN;
+                yield hadUncleanShutdown ? Action.RAISE_TERM_AND_OPEN : Action.OPEN;
             }
         };
     }
 
     /** Decides about a directory that the ledger does not know. */
     static Action orphan(Found found) {
-        return found == Found.NOTHING ? Action.NOTHING : Action.SET_ASIDE;
+        return found == Found.NOTHING ? Action.NOTHING : Action.QUARANTINE;
     }
 
-    /** Why a replica is lost that was found so; for people. */
+    /** The human-readable reason why a replica found in this state is lost. */
     static String reason(Found found) {
         return switch (found) {
             case NOTHING -> "its directory is missing";
-            case NO_TERM_AND_VOTE -> "its directory holds no term and vote that can be read";
-            case COMPLETE -> "its host stopped in disorder while it was joining";
+            case NO_TERM_AND_VOTE -> "its directory holds no readable term and vote";
+            case COMPLETE -> "its host had an unclean shutdown while it was joining";
         };
     }
 }

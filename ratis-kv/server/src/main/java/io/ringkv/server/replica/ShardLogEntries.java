@@ -15,9 +15,9 @@ import io.ringkv.server.shard.ShardMeta;
 import java.time.InstantSource;
 import java.util.List;
 
-/** Entries that a server proposes on its own account. Thread-safe. */
+/** Encodes the entries that a server proposes itself rather than for a client. Thread-safe. */
 public final class ShardLogEntries {
-    private static final long REVISIONS_PASSED_OVER = 1_000_000_000;
+    private static final long SKIPPED_REVISIONS = 1_000_000_000;
 
     private final ServerId self;
     private final InstantSource wallClock;
@@ -53,7 +53,7 @@ public final class ShardLogEntries {
                         self.value()));
     }
 
-    /** Raises the replica epoch, so that only instructions of this epoch and operation are obeyed from then on. */
+    /** Raises the replica epoch, so that only instructions of this epoch and operation are accepted from then on. */
     public byte[] fence(ShardMeta meta, long shardTimeMillis, long replicaEpoch, long operation) {
         return finish(
                 LogOperationType.FENCE,
@@ -66,8 +66,8 @@ public final class ShardLogEntries {
     }
 
     /**
-     * Begins a new life of the shard. Its revisions begin a thousand million above the last one known: revisions beyond that
-     * one may have been seen by those who read what is lost now, and must never name anything else.
+     * Starts a new incarnation of the shard. Its revisions start one billion above the last known one, because clients
+     * may have seen higher revisions of the lost data, and those must never be reused.
      */
     public byte[] restoreMark(ShardMeta meta, int incarnation, long replicaEpoch) {
         return finish(
@@ -75,13 +75,13 @@ public final class ShardLogEntries {
                 RestoreMarkOp.newBuilder()
                         .setIncarnation(incarnation)
                         .setReplicaEpoch(replicaEpoch)
-                        .setRevision(meta.revision() + REVISIONS_PASSED_OVER)
+                        .setRevision(meta.revision() + SKIPPED_REVISIONS)
                         .build()
                         .toByteArray(),
                 header(meta, meta.shardTimeMillis()));
     }
 
-    /** Forgets sessions that are idle beyond their limit at this shard time. */
+    /** Expires sessions that have exceeded their idle limit at this shard time. */
     byte[] expire(ShardMeta meta, long shardTimeMillis, List<Long> sessions) {
         return finish(
                 LogOperationType.EXPIRE,

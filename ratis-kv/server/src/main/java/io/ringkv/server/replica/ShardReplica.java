@@ -8,7 +8,7 @@ import io.ringkv.server.shard.EntryOutcome;
 import java.util.concurrent.CompletionStage;
 
 /**
- * One shard's replica on this server, as the door and the barrier see it. Hides Ratis.
+ * One shard's replica on this server, as the frontend and the barrier see it. Hides Ratis.
  *
  * <p>Threading: all methods from any thread, none blocks.
  */
@@ -19,18 +19,18 @@ public interface ShardReplica {
 
     GroupId group();
 
-    /** The division's state now, looked up afresh; consistent in itself as far as {@link DivisionView} says. */
+    /** The division's state now, not cached; consistent in itself as far as {@link DivisionView} says. */
     DivisionView division();
 
     /**
      * Whether writes may be proposed here now, as far as this replica believes: {@code division().serving()}, perhaps
-     * cheaper, because the door asks for every write.
+     * cheaper, because the frontend asks for every write.
      */
     default boolean serving() {
         return division().serving();
     }
 
-    /** For how long no replica has been known here to lead, 0 while one is; what other replicas know may differ. */
+    /** How long this replica has known no leader; 0 while it knows one. Other replicas may know differently. */
     default long leaderlessMillis() {
         return 0;
     }
@@ -48,21 +48,21 @@ public interface ShardReplica {
     void stepDown(String reason);
 
     /**
-     * Reads of the applied state that is open now. It stays what it is: a replica that is opened anew has another one, which
-     * may be behind, and this one refuses from then on. What is read after {@link #whenApplied} or the barrier must be read
-     * from a reader that was got before.
+     * Returns the reader of the currently open state. A reopened replica has a new reader, which may be behind, and the
+     * old one rejects all reads. A read that follows {@link #whenApplied} or the barrier must therefore use a reader
+     * obtained before the wait.
      */
     ShardReader reader();
 
-    /** Sizes of the applied state, among them those of the session table, which the door bounds. Cheap. */
+    /** Sizes of the applied state, among them those of the session table, which the frontend limits. Cheap. */
     EngineStats stats();
 
     /**
      * Proposes an entry to the local division, which must lead.
      *
-     * <p>The stage completes with the outcome of the entry once it is applied here, or exceptionally with a {@link
-     * SubmitException} that says whether the entry certainly left no trace in the log. It completes on the thread that
-     * applies entries: callbacks must be short.
+     * <p>The stage completes with the outcome of the entry once it is applied here, or exceptionally with a
+     * {@link SubmitException} that says whether the entry was definitely not appended to the log. It completes on the
+     * thread that applies entries: callbacks must be short.
      */
     CompletionStage<EntryOutcome> submit(byte[] entry);
 

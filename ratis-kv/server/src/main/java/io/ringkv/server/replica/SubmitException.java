@@ -4,21 +4,21 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import org.jspecify.annotations.Nullable;
 
-/** A proposal was refused, or its fate is unknown. Carries no stack trace: it is thrown under load. */
+/** A proposal was rejected, or its outcome is unknown. Has no stack trace, because it is thrown under load. */
 public final class SubmitException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final ErrorCode code;
-    private final boolean notProposed;
+    private final boolean notAppended;
     private final transient @Nullable ServerId leaderHint;
 
     /**
-     * @param notProposed true when the entry certainly is in no log and never will be; false when it is in doubt
+     * @param notAppended true if the entry is definitely in no log and never will be; false if its outcome is unknown
      */
-    public SubmitException(ErrorCode code, boolean notProposed, @Nullable ServerId leaderHint, String message) {
+    public SubmitException(ErrorCode code, boolean notAppended, @Nullable ServerId leaderHint, String message) {
         super(message, null, false, false);
         this.code = code;
-        this.notProposed = notProposed;
+        this.notAppended = notAppended;
         this.leaderHint = leaderHint;
     }
 
@@ -26,8 +26,8 @@ public final class SubmitException extends RuntimeException {
         return code;
     }
 
-    public boolean notProposed() {
-        return notProposed;
+    public boolean notAppended() {
+        return notAppended;
     }
 
     public @Nullable ServerId leaderHint() {

@@ -3,30 +3,31 @@ package io.ringkv.server.replica;
 import java.util.Set;
 
 /**
- * What is done about a division that closed by itself, and about a state that failed. Pure.
+ * Decides how to handle a division that closed unexpectedly, or a state that failed. Pure.
  *
- * <p>Ratis closes a division for ever on an error it cannot handle (Ratis: {@code StateMachineUpdater#run}, {@code
- * SegmentedRaftLogWorker#run}); often opening it anew cures it. One that closes again without having come any further may do
- * so for ever: it is left closed for a minute, with an alarm, before the next attempt. So is one that cannot be opened, after
- * some attempts that follow each other faster: what is in the way, such as a full disk, may go away, and nobody else opens it.
+ * <p>Ratis closes a division permanently on an error that it cannot handle (Ratis: {@code StateMachineUpdater#run},
+ * {@code SegmentedRaftLogWorker#run}), and reopening it often helps. A division that closes again without progress may
+ * keep doing so, so it stays closed for a minute, with an alarm, before the next attempt. The same applies, after a few
+ * faster attempts, to a division that cannot be opened. Attempts never stop, because the obstacle, such as a full disk,
+ * may go away and nothing else would open the division.
  *
- * <p>A state whose store was found damaged, or whose disk did not take a change, is made anew from snapshot and log, which are the
- * truth; after a few times at the same position only once a minute. Meanwhile, and for good if it failed at an entry that it could
- * not apply, the replica stays as it is, keeps its log, votes, and does not lead.
+ * <p>A state whose store is corrupt, or whose disk rejected a write, is rebuilt from snapshot and log, which are the
+ * source of truth. After a few rebuilds at the same position, it is rebuilt only once a minute. In between, and
+ * permanently if it failed on an entry that it cannot apply, the replica keeps its log and votes but does not lead.
  */
 final class SupervisorRules {
     /** No closure has been seen. */
     static final long NEVER = Long.MIN_VALUE;
 
-    /** So often a state is made anew without having come any further. */
-    static final int MOST_REBUILDS = 2;
+    /** Number of immediate rebuilds without progress. */
+    static final int MAX_REBUILDS = 2;
 
-    /** After that it is left for a minute or so before the next attempt. */
+    /** Ticks between further rebuilds: about a minute. */
     static final int TICKS_UNTIL_NEXT_REBUILD = 240;
 
     /** What is done. */
     enum Action {
-        /** Open it anew. */
+        /** Reopen it. */
         RESTORE,
         /** Leave it closed for a while and raise an alarm. */
         QUARANTINE
@@ -35,18 +36,18 @@ final class SupervisorRules {
     /** Ticks before a replica that could not be opened is tried again; doubled with each failure. */
     private static final int FIRST_WAIT_TICKS = 5;
 
-    private static final int MOST_DOUBLINGS = 6;
+    private static final int MAX_DOUBLINGS = 6;
 
     private SupervisorRules() {}
 
     /**
-     * Whether a leader sends its log to all other voters. One may be forgotten: a follower whose appender fails while it is only
-     * being caught up gets no other one, yet becomes a voter (Ratis: {@code LeaderStateImpl#restart}, {@code #checkStaging}).
-     * The next leader knows it again.
+     * Whether a leader replicates to all other voters. Ratis can miss one: if a follower's appender fails during
+     * catch-up, it is not replaced, yet the follower becomes a voter (Ratis: {@code LeaderStateImpl#restart},
+     * {@code #checkStaging}). The next leader replicates to it again.
      *
-     * @param voters voters of the newest configuration
+     * @param voters voters of the latest configuration
      * @param self the leader
-     * @param followers whom it sends its log
+     * @param followers the servers to which it replicates
      */
     static boolean sendsToAll(Set<Long> voters, long self, Set<Long> followers) {
         return voters.stream().allMatch(voter -> voter == self || followers.contains(voter));
@@ -63,23 +64,23 @@ final class SupervisorRules {
     }
 
     /**
-     * Ticks until a replica that could not be opened is tried again; there is no last time.
+     * Ticks until a replica that could not be opened is tried again; retries never end.
      *
      * @param tries how often in a row it could not, 1 or more
      */
     static int ticksUntilNextTry(int tries) {
-        return FIRST_WAIT_TICKS << Math.min(tries - 1, MOST_DOUBLINGS);
+        return FIRST_WAIT_TICKS << Math.min(tries - 1, MAX_DOUBLINGS);
     }
 
     /**
-     * How often a state that has failed now was made anew, this time included.
+     * Counts the rebuilds without progress, including the one for this failure.
      *
-     * @param failedAt applied index when it failed
-     * @param failedAtBefore the same of the failure before; {@link #NEVER} if there was none
-     * @param rebuilds how often it was made anew until then
+     * @param failedAt applied index at this failure
+     * @param failedAtBefore applied index at the previous failure; {@link #NEVER} if there was none
+     * @param rebuilds the previous count
      */
     static int rebuildsOnFailure(long failedAt, long failedAtBefore, int rebuilds) {
-        boolean cameFurther = failedAtBefore == NEVER || failedAt > failedAtBefore;
-        return cameFurther ? 1 : rebuilds + 1;
+        boolean progressed = failedAtBefore == NEVER || failedAt > failedAtBefore;
+        return progressed ? 1 : rebuilds + 1;
     }
 }

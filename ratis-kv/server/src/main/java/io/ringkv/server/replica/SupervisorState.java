@@ -3,26 +3,27 @@ package io.ringkv.server.replica;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * What {@link DivisionSupervisor} remembers of a replica from one tick to the next. Gone with the replica.
+ * The per-replica state that {@link DivisionSupervisor} keeps between ticks.
  *
- * <p>Threading: flags that end with work in the background may be cleared by any thread; the rest belongs to the thread that ticks.
+ * <p>Threading: the flags for background work may be cleared by any thread; the other fields belong to the ticker
+ * thread.
  */
 final class SupervisorState {
     /** Its leadership is being handed over. */
     final AtomicBoolean handingOver = new AtomicBoolean();
 
-    /** An entry of the supervisor's own is on its way. */
+    /** An entry proposed by the supervisor is in flight. */
     final AtomicBoolean proposing = new AtomicBoolean();
 
-    /** More sessions were idle than one entry may forget. */
+    /** More sessions were idle than one entry may expire. */
     boolean hasMoreIdle;
 
     /** The division was closed at the last tick. */
     boolean wasClosed;
 
-    /** The leader sent to fewer than all voters when it was looked at last. */
-    boolean wasForgetful;
+    /** At the last check, the leader was not replicating to all voters. */
+    boolean missedVoter;
 
-    /** For so many ticks a received snapshot has waited for somebody to load it. */
+    /** Number of ticks for which a received snapshot has been waiting to be loaded. */
     int pausedTicks;
 }

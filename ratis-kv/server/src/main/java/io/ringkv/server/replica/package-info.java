@@ -1,7 +1,4 @@
-/**
- * All replicas of a server: the ledger of what it ever hosted, the rules by which they come back after a stop, and the host
- * that opens, watches and closes them.
- */
+/** Hosts the replicas of a server: opens, supervises and closes them, and decides how they recover after a restart. */
 @NullMarked
 package io.ringkv.server.replica;
 

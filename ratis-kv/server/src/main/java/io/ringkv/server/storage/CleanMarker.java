@@ -15,14 +15,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 
 /**
- * Says that a replica was closed in good order: which file holds its records, and everything that is not in that file.
- * Written last when closing, removed durably before the first change after opening, so that its presence means that nothing
- * was changed since.
+ * Marks a replica as cleanly closed. It names the store file and holds all state that is not in that file. Written last
+ * when closing, removed durably before the first change after opening, so that its presence means that nothing was
+ * changed since.
  *
- * <p>Believed only if its own checksum, the file's length and checksum, shard and incarnation, and the digest are right, and
- * if the Raft log or a snapshot holds exactly its position.
+ * <p>Trusted only if its own checksum, the file's length and checksum, shard and incarnation, and the digest are right,
+ * and if the Raft log or a snapshot holds exactly its position.
  *
- * @param bootId boot of the host at closing
+ * @param bootId the host's boot id at closing
  * @param position last applied entry
  * @param storeName name of the store's file
  * @param storeBytes its length
@@ -44,7 +44,7 @@ public record CleanMarker(
 
     private static final int CAPACITY = 1024;
 
-    /** Whether the replica belonged to this life of this shard. */
+    /** Whether the replica belonged to this incarnation of this shard. */
     public boolean isOf(ShardId shard, int incarnation) {
         return meta().shard().equals(shard) && meta().incarnation() == incarnation;
     }
@@ -57,7 +57,7 @@ public record CleanMarker(
     private ShardMeta meta() {
         ShardMeta meta = state.meta();
         if (meta == null) {
-            throw new IllegalStateException("A replica without shard has no clean marker.");
+            throw new IllegalStateException("A replica without shard metadata has no clean marker.");
         }
         return meta;
     }
@@ -87,11 +87,11 @@ public record CleanMarker(
     /**
      * Reads a marker.
      *
-     * @throws MalformedBytesException if it is not whole, or of another format
+     * @throws MalformedBytesException if it is truncated or corrupt, or of another format
      */
     public static CleanMarker decode(byte[] bytes) {
         if (bytes.length < Long.BYTES + Integer.BYTES) {
-            throw new MalformedBytesException("a marker of " + bytes.length + " bytes");
+            throw new MalformedBytesException("the marker has only " + bytes.length + " bytes");
         }
         int end = bytes.length - Integer.BYTES;
         CRC32C crc = new CRC32C();
@@ -101,7 +101,7 @@ public record CleanMarker(
         }
         ByteReader in = new ByteReader(bytes, 0, end);
         if (in.readLong() != MAGIC) {
-            throw new MalformedBytesException("a marker of another format");
+            throw new MalformedBytesException("the marker has an unknown format");
         }
         try {
             return decodeFields(in);
@@ -130,7 +130,7 @@ public record CleanMarker(
         }
         byte[] configuration = in.readBytes(in.readLength());
         if (in.remaining() != 0) {
-            throw new MalformedBytesException(in.remaining() + " bytes behind the marker");
+            throw new MalformedBytesException(in.remaining() + " extra bytes follow the marker");
         }
         return new CleanMarker(bootId, position, storeName, storeBytes, storeCrc, state, configuration);
     }

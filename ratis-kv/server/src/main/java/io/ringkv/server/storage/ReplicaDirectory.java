@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory of one replica's store: store files {@code store-N}, of which one is in use, and the clean marker. Lies
- * outside of what Raft owns, because installing a snapshot replaces Raft's directory of the group. One thread.
+ * The directory of one replica's store: store files {@code store-N}, of which one is in use, and the clean marker. It
+ * is kept outside Raft's directories, because installing a snapshot replaces Raft's directory of the group. Not
+ * thread-safe.
  */
 public final class ReplicaDirectory {
 
@@ -48,7 +49,7 @@ public final class ReplicaDirectory {
         return opened;
     }
 
-    /** The marker when it is whole and the store it speaks of is there; the store's contents are not looked at. */
+    /** Returns the marker if it is valid and its store exists; the store's contents are not checked. */
     public @Nullable CleanMarker readMarker() {
         if (!Files.exists(marker)) {
             return null;
@@ -57,7 +58,8 @@ public final class ReplicaDirectory {
             CleanMarker found = CleanMarker.decode(Files.readAllBytes(marker));
             Path store = storeFile(found);
             if (storeNumber(store) == 0 || !Files.isRegularFile(store) || Files.size(store) != found.storeBytes()) {
-                throw new MalformedBytesException("the store " + found.storeName() + " is missing or of another size");
+                throw new MalformedBytesException(
+                        "the store " + found.storeName() + " is missing or has a different size");
             }
             return found;
         } catch (IOException | MalformedBytesException e) {
@@ -66,7 +68,10 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** Whether the store is byte for byte the one that was closed. Reads all of it; one that cannot be read is as good as changed. */
+    /**
+     * Whether the store is byte for byte the one that was closed. Reads all of it; one that cannot be read counts as
+     * changed.
+     */
     public boolean storeIsUnchanged(CleanMarker found) {
         String cause = "was changed";
         try {
@@ -80,12 +85,12 @@ public final class ReplicaDirectory {
         return false;
     }
 
-    /** File of the store that a marker speaks of. */
+    /** The store file that a marker names. */
     public Path storeFile(CleanMarker found) {
         return directory.resolve(found.storeName());
     }
 
-    /** A name for a new store, never used before in this directory's life. */
+    /** Returns a file name for a new store that has not been used in this directory. */
     public Path newStoreFile() {
         lastStoreNumber++;
         return directory.resolve(STORE_PREFIX + lastStoreNumber);
@@ -99,7 +104,7 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** Removes everything but the named store, and the marker unless it speaks of that store. */
+    /** Removes everything but the named store, and the marker unless it names that store. */
     public void removeAllBut(@Nullable Path store) throws IOException {
         if (store == null) {
             removeMarker();
@@ -111,7 +116,7 @@ public final class ReplicaDirectory {
         }
     }
 
-    /** Writes the marker for a store that was just closed in good order. */
+    /** Writes the marker for a store that was just closed cleanly. */
     public void writeMarker(String bootId, Position position, Path store, ShardState state, byte[] configuration)
             throws IOException {
         DurableFiles.forceDirectory(directory);

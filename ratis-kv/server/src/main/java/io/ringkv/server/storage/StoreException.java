@@ -1,6 +1,6 @@
 package io.ringkv.server.storage;
 
-/** A store cannot do its work: its disk is full or broken, or what it holds is damaged. The replica must stop. */
+/** Thrown when a store fails because its disk is full or broken, or its contents are corrupt. The replica must stop. */
 public final class StoreException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

@@ -3,16 +3,16 @@ package io.ringkv.server.storage;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Makes stores of one kind. Thread-safe. */
+/** Creates stores of one kind. Thread-safe. */
 public interface StoreProvider {
-    /** Whether a store that was closed in good order can be opened again. */
+    /** Whether a store that was closed cleanly can be opened again. */
     boolean keepsContents();
 
     /** An empty store in a new file. */
     ShardStore create(Path file) throws IOException;
 
     /**
-     * A store that was closed in good order.
+     * Reopens a cleanly closed store.
      *
      * @throws IOException if the file is not one, or is damaged
      */
@@ -29,7 +29,7 @@ public interface StoreProvider {
         /** The filled store. */
         ShardStore finish();
 
-        /** Gives up and removes what was written. Never throws. */
+        /** Aborts loading and deletes what was written. Never throws. */
         void abort();
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Where the records of a replica lie: a sorted map on disk that can be thrown away and rebuilt, its in-memory twin, and the
- * marker of an orderly close. Knows nothing of Raft, and of the shard only its bytes.
+ * Storage for the records of a replica: a sorted on-disk map that can be discarded and rebuilt, and the marker of a
+ * clean close. It is independent of Raft and treats records as opaque bytes.
  */
 @NullMarked
 package io.ringkv.server.storage;

@@ -15,7 +15,7 @@ final class RecordedWrite extends PendingWrite {
     private int answers;
     private @Nullable OperationOutcome outcome;
     private @Nullable ErrorCode refusal;
-    private boolean notProposed;
+    private boolean notAppended;
 
     RecordedWrite(String client, WriteOperation operation, long deadlineNanos, ReplyTarget target) {
         super(operation, deadlineNanos);
@@ -50,10 +50,10 @@ final class RecordedWrite extends PendingWrite {
 
     @Override
     protected synchronized void refuse(
-            ErrorCode code, boolean certainlyNotProposed, @Nullable ServerId leader, String sentence) {
+            ErrorCode code, boolean definitelyNotAppended, @Nullable ServerId leader, String sentence) {
         answered();
         refusal = code;
-        notProposed = certainlyNotProposed;
+        notAppended = definitelyNotAppended;
     }
 
     private void answered() {
@@ -75,7 +75,7 @@ final class RecordedWrite extends PendingWrite {
         return refusal;
     }
 
-    synchronized boolean notProposed() {
-        return notProposed;
+    synchronized boolean notAppended() {
+        return notAppended;
     }
 }

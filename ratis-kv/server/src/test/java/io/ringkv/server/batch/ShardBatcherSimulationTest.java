@@ -192,7 +192,7 @@ class ShardBatcherSimulationTest {
         if (write.outcome() != null && !applied.contains(name)) {
             throw new AssertionError(name + " was answered as applied, and was not");
         }
-        if (write.refusal() != null && write.notProposed() && proposed.contains(name)) {
+        if (write.refusal() != null && write.notAppended() && proposed.contains(name)) {
             throw new AssertionError(name + " was answered as not proposed, and was");
         }
         return true;

@@ -174,7 +174,7 @@ class ShardBatcherTest {
         RecordedWrite excess = offer(100);
 
         assertThat(excess.refusal()).isEqualTo(ErrorCode.SHARD_QUEUE_FULL);
-        assertThat(excess.notProposed()).isTrue();
+        assertThat(excess.notAppended()).isTrue();
     }
 
     @Test
@@ -204,7 +204,7 @@ class ShardBatcherTest {
         batcher.dropExpired();
 
         assertThat(late.refusal()).isEqualTo(ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED);
-        assertThat(late.notProposed()).isTrue();
+        assertThat(late.notAppended()).isTrue();
     }
 
     @Test
@@ -229,7 +229,7 @@ class ShardBatcherTest {
         fail(new SubmitException(ErrorCode.NOT_LEADER, false, FakeReplica.OTHER, "stepped down"));
 
         assertThat(write.refusal()).isEqualTo(ErrorCode.ATTEMPT_IN_DOUBT);
-        assertThat(write.notProposed()).isFalse();
+        assertThat(write.notAppended()).isFalse();
     }
 
     @Test
@@ -239,7 +239,7 @@ class ShardBatcherTest {
         fail(new IllegalStateException("a fault of the test"));
 
         assertThat(write.refusal()).isEqualTo(ErrorCode.ATTEMPT_IN_DOUBT);
-        assertThat(write.notProposed()).isFalse();
+        assertThat(write.notAppended()).isFalse();
     }
 
     @Test
@@ -250,7 +250,7 @@ class ShardBatcherTest {
         fail(new SubmitException(ErrorCode.NOT_LEADER, true, FakeReplica.OTHER, "not the leader"));
 
         assertThat(List.of(proposed, waiting))
-                .allMatch(write -> write.refusal() == ErrorCode.NOT_LEADER && write.notProposed());
+                .allMatch(write -> write.refusal() == ErrorCode.NOT_LEADER && write.notAppended());
         assertThat(batcher.waiting()).isZero();
     }
 
@@ -275,7 +275,7 @@ class ShardBatcherTest {
         RecordedWrite late = offer(3);
 
         assertThat(waiting.refusal()).isEqualTo(ErrorCode.SHUTTING_DOWN);
-        assertThat(late.notProposed()).isTrue();
+        assertThat(late.notAppended()).isTrue();
         assertThat(inFlight.isAnswered()).isFalse();
         applyNext();
         assertThat(inFlight.outcome()).isNotNull();
@@ -293,8 +293,8 @@ class ShardBatcherTest {
     void refusesWhenTheReplicaWasClosedAndGoesOn() {
         replica.state().close();
 
-        assertThat(offer(1).notProposed()).isTrue();
-        assertThat(offer(2).notProposed()).isTrue();
+        assertThat(offer(1).notAppended()).isTrue();
+        assertThat(offer(2).notAppended()).isTrue();
     }
 
     @Test

@@ -194,13 +194,13 @@ class EngineSnapshotTest {
             assertThat(fixture.permit.tryTake(0)).isTrue();
             assertThat(fixture.engine.pollSnapshot(fixture.outbox)).isNull();
             assertThat(fixture.held.isIdle()).as("another engine writes").isTrue();
-            fixture.permit.giveBack();
+            fixture.permit.release();
 
             fixture.engine.pollSnapshot(fixture.outbox);
             fixture.engine.pollSnapshot(fixture.outbox);
             fixture.held.runAll();
             assertThat(fixture.permit.tryTake(0)).as("given back").isTrue();
-            fixture.permit.giveBack();
+            fixture.permit.release();
             assertThat(ReplicaEngineContract.files(fixture.outbox)).hasSize(1);
         }
     }
@@ -371,7 +371,7 @@ class EngineSnapshotTest {
             fixture.engines.verify(EngineFixture.SHARD, 1, snapshot);
             assertThatThrownBy(() -> fixture.engines.verify(EngineFixture.SHARD, 2, snapshot))
                     .isInstanceOf(SnapshotCorruptException.class)
-                    .hasMessageContaining("it is of shard 3, incarnation 1");
+                    .hasMessageContaining("it belongs to shard 3, incarnation 1");
             assertThatThrownBy(() -> fixture.engines.verify(new io.ringkv.common.id.ShardId(4), 1, snapshot))
                     .isInstanceOf(SnapshotCorruptException.class);
             SnapshotFile elsewhere = new SnapshotFile(snapshot.path(), new Position(2, 29), 0);

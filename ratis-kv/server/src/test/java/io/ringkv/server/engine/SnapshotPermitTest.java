@@ -17,7 +17,7 @@ class SnapshotPermitTest {
         assertThat(permit.tryTake(10)).isTrue();
         assertThat(permit.tryTake(10)).isFalse();
 
-        permit.giveBack();
+        permit.release();
 
         assertThat(permit.tryTake(10)).isTrue();
     }
@@ -29,7 +29,7 @@ class SnapshotPermitTest {
                 .isInstanceOf(IOException.class)
                 .hasMessage("A snapshot of 401 bytes would leave less than 100 bytes free on the disk");
         assertThat(permit.tryTake(400)).as("a smaller one, by another shard").isTrue();
-        permit.giveBack();
+        permit.release();
 
         disk.use(40);
 

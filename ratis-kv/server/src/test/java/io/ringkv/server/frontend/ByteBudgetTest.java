@@ -26,7 +26,7 @@ class ByteBudgetTest {
         assertThat(budget.leavesRoom(0, LIMIT)).isTrue();
         budget.take(1);
         assertThat(budget.leavesRoom(0, LIMIT)).isFalse();
-        budget.giveBack(1);
+        budget.release(1);
         assertThat(budget.leavesRoom(0, LIMIT)).isTrue();
     }
 }

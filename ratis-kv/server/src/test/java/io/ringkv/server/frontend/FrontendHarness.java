@@ -123,7 +123,7 @@ public final class FrontendHarness implements AutoCloseable {
 
     /** Memory that unanswered requests take. */
     double requestBytes() {
-        return meters.get("ringkv_door_request_bytes").gauge().value();
+        return meters.get("ringkv_frontend_request_bytes").gauge().value();
     }
 
     int port() {

@@ -33,7 +33,7 @@ final class QuorumLossDetectorTest {
         Refusal refusal = quorum.explain(FOLLOWS, replica);
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_LOST);
-        assertThat(refusal.notProposed()).isTrue();
+        assertThat(refusal.notAppended()).isTrue();
         assertThat(refusal.message()).contains("Shard 1 ", "of its 3 replicas 2 ", "(s2, s3)", "ringkv recover plan");
     }
 

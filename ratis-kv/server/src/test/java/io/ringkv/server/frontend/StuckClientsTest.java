@@ -255,11 +255,11 @@ final class StuckClientsTest {
     }
 
     private static double resultBytes(FrontendHarness door) {
-        return door.meters.get("ringkv_door_result_bytes").gauge().value();
+        return door.meters.get("ringkv_frontend_result_bytes").gauge().value();
     }
 
     private static double stuckClients(FrontendHarness door) {
-        return door.meters.get("ringkv_door_stuck_streams_total").counter().count();
+        return door.meters.get("ringkv_frontend_stuck_streams_total").counter().count();
     }
 
     private static FrontendSettings settings(int heartbeatMillis, int silenceMillis) {

@@ -174,7 +174,7 @@ class ForgetfulReplicaIT {
         hosts.kill(remade);
         copyLog(beginning, directory(remade).path().resolve("current"));
         hosts.start(remade);
-        awaitLoss(remade, "a replica that it had before");
+        awaitLoss(remade, "refers to an earlier replica");
 
         changes.add(remade);
         hosts.awaitValue(remade, 1, "after", "v");

@@ -150,7 +150,7 @@ class RatisReplicaHostIT {
         await("its reopening", () -> hosts.report(number, 1).getLifeCycle().equals("RUNNING"));
         hosts.closeDivision(number, 1);
         await("the quarantine", () -> hosts.count(number, "ringkv_replica_quarantined_total") == 1);
-        await("the reason", () -> hosts.report(number, 1).getFailure().contains("and again there"));
+        await("the reason", () -> hosts.report(number, 1).getFailure().contains(", repeatedly"));
         // The others go on; and so does this one after the server has been started anew.
         hosts.put(1, "c", "3");
         hosts.stop(number);
@@ -167,7 +167,7 @@ class RatisReplicaHostIT {
 
         SubmitException failure = failureOf(hosts.awaitLeader(1).submit(new byte[] {1, 2, 3}));
         assertThat(failure.code()).isEqualTo(ErrorCode.REPLICA_FAILED);
-        assertThat(failure.notProposed()).isFalse();
+        assertThat(failure.notAppended()).isFalse();
 
         for (int number = 1; number <= 3; number++) {
             int host = number;
@@ -183,7 +183,7 @@ class RatisReplicaHostIT {
         for (ShardReplica replica : hosts.replicasOf(1)) {
             assertThat(replica.division().running()).isTrue();
             assertThat(replica.serving()).isFalse();
-            assertThat(failureOf(replica.submit(hosts.entry(1, "b", "2"))).notProposed())
+            assertThat(failureOf(replica.submit(hosts.entry(1, "b", "2"))).notAppended())
                     .isTrue();
         }
         hosts.put(2, "c", "3");
@@ -278,7 +278,7 @@ class RatisReplicaHostIT {
         assertThat(ran).containsExactly("applied", "closed far");
         replica.whenApplied(next + 1_000, () -> ran.add("applied"), () -> ran.add("closed after"));
         assertThat(ran).containsExactly("applied", "closed far", "closed after");
-        assertThat(failureOf(replica.submit(hosts.entry(1, "b", "2"))).notProposed())
+        assertThat(failureOf(replica.submit(hosts.entry(1, "b", "2"))).notAppended())
                 .isTrue();
     }
 }

@@ -98,7 +98,7 @@ class ReplicaChangesIT {
             await("the silence to be noticed", () -> {
                 int leading = leading();
                 hosts.host(leading).obey(1, Hosts.transfer(shard, 1, silent));
-                return hosts.report(leading, shard).getInstructionFailure().contains("the target does not answer");
+                return hosts.report(leading, shard).getInstructionFailure().contains("the target is not responding");
             });
             hosts.put(shard, "after", "1");
         } finally {
@@ -315,7 +315,9 @@ class ReplicaChangesIT {
         long term = changes.leaderReport().getTerm();
         hosts.start(dead);
         hosts.put(shard, "c", "3");
-        await("it to be told", () -> hosts.report(dead, shard).getFailure().contains("goes on without this replica"));
+        await(
+                "it to be told",
+                () -> hosts.report(dead, shard).getFailure().contains("this replica was removed from the shard"));
         assertThat(hosts.report(dead, shard).getLedgerState()).isEqualTo(LedgerState.LEDGER_STATE_MEMBER);
         assertThat(hosts.count(dead, "ringkv_replica_restored_total")).isZero();
         assertThat(hosts.count(dead, "ringkv_replica_quarantined_total")).isZero();

@@ -10,7 +10,7 @@ class ReplicaConditionTest {
     /** The fear: a disk that was full for a while costs a replica until somebody restarts its server. */
     @Test
     void makesAFailedStateAnewAgainAndAgain() {
-        for (int rebuild = 1; rebuild <= SupervisorRules.MOST_REBUILDS; rebuild++) {
+        for (int rebuild = 1; rebuild <= SupervisorRules.MAX_REBUILDS; rebuild++) {
             assertThat(condition.mayRebuild(7, () -> true)).isTrue();
             openAnew();
         }
@@ -28,7 +28,7 @@ class ReplicaConditionTest {
     /** The fear: a replica is closed for want of space, and its shard lacks a vote that it could have had. */
     @Test
     void keepsItsVoteWhileItCouldNotBeOpenedAgain() {
-        for (int rebuild = 1; rebuild <= SupervisorRules.MOST_REBUILDS; rebuild++) {
+        for (int rebuild = 1; rebuild <= SupervisorRules.MAX_REBUILDS; rebuild++) {
             assertThat(condition.mayRebuild(7, () -> false)).as("at first").isTrue();
             openAnew();
         }

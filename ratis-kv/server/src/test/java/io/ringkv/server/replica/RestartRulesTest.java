@@ -43,7 +43,7 @@ class RestartRulesTest {
 
     @Test
     void setsAsideWhatTheLedgerDoesNotKnow() {
-        assertThat(RestartRules.orphan(RestartRules.Found.COMPLETE)).isEqualTo(RestartRules.Action.SET_ASIDE);
+        assertThat(RestartRules.orphan(RestartRules.Found.COMPLETE)).isEqualTo(RestartRules.Action.QUARANTINE);
         assertThat(RestartRules.orphan(RestartRules.Found.NOTHING)).isEqualTo(RestartRules.Action.NOTHING);
     }
 
@@ -63,7 +63,7 @@ class RestartRulesTest {
     })
     void knowsWhetherTheHostStoppedInDisorder(String before, boolean inOrder, String now, boolean disorder) {
         Ledger ledger = new Ledger(0, before, inOrder, new TreeMap<>());
-        assertThat(ledger.hostStoppedInDisorder(now)).isEqualTo(disorder);
+        assertThat(ledger.hadUncleanShutdown(now)).isEqualTo(disorder);
     }
 
     @ParameterizedTest

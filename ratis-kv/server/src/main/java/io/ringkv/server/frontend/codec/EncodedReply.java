@@ -48,7 +48,7 @@ public final class EncodedReply {
     private byte[] newerRecord = NOTHING;
     private int retryAfterMillis;
     private long session;
-    private boolean notProposed;
+    private boolean notAppended;
     private long stalenessMillis;
     private boolean duplicate;
     private long revisionSeen;
@@ -95,7 +95,7 @@ public final class EncodedReply {
     public static EncodedReply of(Refusal refusal) {
         EncodedReply answer = new EncodedReply(refusal.code());
         answer.message = refusal.message().getBytes(StandardCharsets.UTF_8);
-        answer.notProposed = refusal.notProposed();
+        answer.notAppended = refusal.notAppended();
         answer.retryAfterMillis = refusal.retryAfterMillis();
         ServerId leader = refusal.leader();
         if (leader != null) {
@@ -162,7 +162,7 @@ public final class EncodedReply {
         out.writeBytes(NEWER_RECORD, newerRecord);
         out.writeVarint(RETRY_AFTER_MILLIS, retryAfterMillis);
         out.writeVarint(SESSION, session);
-        out.writeBool(NOT_PROPOSED, notProposed);
+        out.writeBool(NOT_PROPOSED, notAppended);
         out.writeVarint(STALENESS_MILLIS, stalenessMillis);
         out.writeBool(DUPLICATE, duplicate);
         out.writeVarint(LOAD, load);
@@ -180,7 +180,7 @@ public final class EncodedReply {
                 + WireBuffer.sizeOfBytes(NEWER_RECORD, newerRecord.length)
                 + WireBuffer.sizeOfVarint(RETRY_AFTER_MILLIS, retryAfterMillis)
                 + WireBuffer.sizeOfVarint(SESSION, session)
-                + WireBuffer.sizeOfBool(NOT_PROPOSED, notProposed)
+                + WireBuffer.sizeOfBool(NOT_PROPOSED, notAppended)
                 + WireBuffer.sizeOfVarint(STALENESS_MILLIS, stalenessMillis)
                 + WireBuffer.sizeOfBool(DUPLICATE, duplicate)
                 + WireBuffer.sizeOfVarint(LOAD, load)

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes one of the first replicas of a shard. Order, of which every step may be the last before a crash: PREPARED in the
- * ledger; the directory, complete or not at all; MEMBER in the ledger; the group is opened, and votes. A replica that is
- * PREPARED has thus never voted, and one that is MEMBER has its directory.
+ * Creates one of the initial replicas of a shard. The steps, any of which may be the last before a crash: record
+ * PREPARED in the ledger; create the directory atomically; record MEMBER; open the group, which may then vote. A
+ * PREPARED replica has therefore never voted, and a MEMBER always has its directory.
  */
 public final class CreateAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(CreateAction.class);
@@ -35,10 +35,10 @@ public final class CreateAction implements InstructionAction {
     public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {
         LedgerEntry known = order.known();
         if (known != null && known.state() == LedgerEntry.State.MEMBER) {
-            return OBEYED;
+            return EXECUTED;
         }
         if (known != null && known.state() != LedgerEntry.State.PREPARED) {
-            throw new RefusedException("the ledger knows the group already, as " + known.state());
+            throw new RefusedException("the ledger already has the group, as " + known.state());
         }
         CreateReplica create = order.message().getCreate();
         LedgerEntry entry = newReplicas.entry(
@@ -52,7 +52,7 @@ public final class CreateAction implements InstructionAction {
         newReplicas.write(order, member);
         LOG.info("event=replica-created shard={} group={} voters={}", entry.shard(), entry.group(), voters);
         newReplicas.host(member);
-        return OBEYED;
+        return EXECUTED;
     }
 
     private List<RaftMember> votersOf(CreateReplica create) throws RefusedException {

@@ -25,16 +25,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes a replica that a committed configuration excludes, if {@link ReplicaLifecycleRules} allow it. A removed replica is never told
- * by Ratis that it was removed, so it cannot decide alone.
+ * Deletes a replica that a committed configuration excludes, if {@link ReplicaLifecycleRules} allow it. Ratis never
+ * tells a replica that it was removed, so the replica cannot decide this itself.
  *
- * <p>Order, of which every step may be the last before a crash: REMOVED in the ledger; the group is closed; log and snapshots
- * deleted; store deleted. What a crash leaves behind is deleted at the next start, or by the next instruction.
+ * <p>The steps, any of which may be the last before a crash: record REMOVED in the ledger; close the group; delete log
+ * and snapshots; delete the store. Files left by a crash are deleted at the next start, or by the next instruction.
  */
 public final class DeleteReplicaAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(DeleteReplicaAction.class);
 
-    /** In place of a configuration: the whole group is over, as the shard was recovered in another one. */
+    /**
+     * Replaces the configuration index when the whole group is obsolete, because the shard was recovered into a new
+     * group.
+     */
     private static final long FORMER_INCARNATION = Long.MAX_VALUE;
 
     private static final TokenRange WHOLE_RING = new TokenRange(new Token(-1), new Token(-1));
@@ -69,10 +72,10 @@ public final class DeleteReplicaAction implements InstructionAction {
         LedgerEntry known = order.known();
         CleanReplica clean = order.message().getClean();
         if (known == null) {
-            // A preparation that has not arrived. It must not be obeyed if it does after all.
+            // The prepare instruction has not arrived. Record the deletion, so that it is rejected if it arrives late.
             ledger.change(
                     present -> present.withManagerTerm(order.managerTerm()).with(neverHere(order)));
-            return OBEYED;
+            return EXECUTED;
         }
         HostedReplica replica = replicas.of(order.group());
         Verdict verdict = ReplicaLifecycleRules.clean(
@@ -83,19 +86,20 @@ public final class DeleteReplicaAction implements InstructionAction {
                 clean.getVotersList(),
                 new LogPosition(clean.getConfigurationTerm(), clean.getConfigurationIndex()),
                 newestConfiguration(order, replica));
-        boolean decided = verdict.isToBeObeyed();
+        boolean decided = verdict.shouldExecute();
         if (!decided && known.replicaEpoch() < order.epoch()) {
-            // Deleted before, by an older instruction: a preparation between the two must find no place either.
+            // An older instruction already deleted it. Raise the epoch, so that a prepare issued between the two is
+            // rejected too.
             ledger.change(present -> present.withManagerTerm(order.managerTerm())
                     .with(known.withEpoch(order.epoch(), order.managerTerm())));
         }
         if (!decided && replica == null) {
             deleteFiles(order);
-            return OBEYED;
+            return EXECUTED;
         }
         if (replica != null && !opener.claimForRemoval(replica)) {
             // It is being opened or closed at the moment.
-            return LEFT;
+            return SKIPPED;
         }
         if (decided) {
             LedgerEntry removed =
@@ -132,7 +136,7 @@ public final class DeleteReplicaAction implements InstructionAction {
     private CompletableFuture<Boolean> closeAndDelete(Order order, @Nullable HostedReplica replica) throws IOException {
         if (replica == null) {
             deleteFiles(order);
-            return OBEYED;
+            return EXECUTED;
         }
         return opener.closeForRemoval(replica)
                 .thenApplyAsync(
@@ -155,7 +159,7 @@ public final class DeleteReplicaAction implements InstructionAction {
         boolean existed = directory.exists();
         if (existed && order.message().getClean().getConfigurationIndex() == FORMER_INCARNATION) {
             // It may be the only copy of writes that the recovery has lost.
-            paths.setAside(order.group());
+            paths.moveToQuarantine(order.group());
         }
         DurableFiles.deleteTree(directory.path());
         steps.made(order.group(), DiskSteps.Step.LOG_DELETED);
@@ -163,7 +167,7 @@ public final class DeleteReplicaAction implements InstructionAction {
         steps.made(order.group(), DiskSteps.Step.STORE_DELETED);
         if (existed) {
             LOG.info(
-                    "event=replica-cleaned shard={} group={} epoch={}",
+                    "event=replica-deleted shard={} group={} epoch={}",
                     order.message().getShard(),
                     order.group(),
                     order.epoch());

@@ -11,11 +11,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives up a replica whose state is not that of the others. It may have served wrong answers before; from here on it serves
- * none, and takes part in no vote until it was made anew.
+ * Discards a replica whose state has diverged from the others. It may already have served wrong results; from now on it
+ * neither serves nor votes until it has been rebuilt.
  *
- * <p>The fear: an instruction that comes late hits a replica that was made anew meanwhile. So it names the digest that was
- * found wrong, and is obeyed only where that is still so.
+ * <p>A late instruction must not hit a replica that has been rebuilt meanwhile. The instruction therefore names the
+ * wrong digest, and is executed only if the replica still has it.
  */
 public final class DiscardReplicaAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(DiscardReplicaAction.class);
@@ -32,26 +32,27 @@ public final class DiscardReplicaAction implements InstructionAction {
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {
         LedgerEntry known = order.known();
         if (known != null && known.state() == LedgerEntry.State.LOST) {
-            return OBEYED;
+            return EXECUTED;
         }
         HostedReplica replica = replicas.of(order.group());
         ReplicaDigests digests = replica == null ? null : replica.digests();
         if (known == null || replica == null || digests == null) {
-            throw new RefusedException("this server has no open replica of it");
+            throw new RefusedException("this server has no open replica of the group");
         }
         ReplicaDigests.At diverged =
                 DigestMessages.read(order.message().getGiveUp().getDiverged());
         if (diverged == null || !digests.has(diverged)) {
-            throw new RefusedException("the replica does not have the digest that is said to be wrong", true);
+            throw new RefusedException("the replica does not have the digest that was reported as diverged", true);
         }
         LOG.error(
                 "event=replica-diverged shard={} index={} digest={}",
                 known.shard(),
                 diverged.index(),
                 diverged.digest());
-        return opener.giveUp(
+        return opener.discard(
                 replica,
                 known,
-                "REPLICA_DIVERGED: its state at index " + diverged.index() + " is not that of the other replicas");
+                "REPLICA_DIVERGED: its state at index " + diverged.index()
+                        + " differs from that of the other replicas");
     }
 }

@@ -3,15 +3,15 @@ package io.ringkv.server.replica.instruction;
 import io.ringkv.common.id.GroupId;
 
 /**
- * Told of each durable step of making or deleting a replica right after it was made, so that a test can end the server between
- * any two of them.
+ * Listener that is called after each durable step of creating or deleting a replica, so that a test can stop the server
+ * between any two steps.
  */
 @FunctionalInterface
 public interface DiskSteps {
-    /** Nobody is told. */
+    /** A listener that does nothing. */
     DiskSteps UNWATCHED = (group, step) -> {};
 
-    /** A step; the names are in the order in which they are made. */
+    /** The steps, in the order in which they happen. */
     enum Step {
         PREPARED_IN_LEDGER,
         LEFTOVERS_DELETED,

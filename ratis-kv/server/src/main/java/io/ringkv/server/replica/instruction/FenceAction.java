@@ -12,44 +12,44 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Commits a fence to the log of a shard that is led here. From then on, on every replica, only changes of voters of the
- * fence's replica epoch and operation are obeyed.
+ * Commits a fence to the log of a shard that this server leads. From then on, every replica accepts only voter changes
+ * that carry the fence's replica epoch and operation.
  */
 public final class FenceAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(FenceAction.class);
-    /** After it the fate of the entry is left open, and the manager's next report, or instruction, finds it out. */
-    private static final long MOST_MILLIS = 5_000;
+    /** After this timeout the entry's outcome is left unknown; the next report or instruction resolves it. */
+    private static final long TIMEOUT_MILLIS = 5_000;
 
-    private final LocalLeaderLookup desk;
+    private final LocalLeaderLookup leaders;
     private final ShardLogEntries entries;
 
-    public FenceAction(LocalLeaderLookup desk, ShardLogEntries entries) {
-        this.desk = desk;
+    public FenceAction(LocalLeaderLookup leaders, ShardLogEntries entries) {
+        this.leaders = leaders;
         this.entries = entries;
     }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {
-        LocalLeaderLookup.Leader leader = desk.leader(order);
+        LocalLeaderLookup.Leader leader = leaders.leader(order);
         Verdict verdict = VoterRules.fence(LocalLeaderLookup.situationOf(leader), order.epoch(), order.operation());
-        if (!verdict.isToBeObeyed() || leader == null) {
-            return verdict.kind() == Verdict.Kind.DONE ? OBEYED : LEFT;
+        if (!verdict.shouldExecute() || leader == null) {
+            return verdict.kind() == Verdict.Kind.DONE ? EXECUTED : SKIPPED;
         }
-        desk.accept(order);
+        leaders.accept(order);
         HostedReplica replica = leader.replica();
         replica.proposesFence(order.epoch());
         byte[] entry = entries.fence(leader.meta(), replica.shardTimeMillis(), order.epoch(), order.operation());
         return replica.submit(entry)
                 .toCompletableFuture()
-                .orTimeout(MOST_MILLIS, TimeUnit.MILLISECONDS)
+                .orTimeout(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .handle((outcome, failure) -> settle(order, outcome, failure));
     }
 
     private static boolean settle(Order order, @Nullable EntryOutcome outcome, @Nullable Throwable failure) {
         if (failure != null || outcome == null) {
-            // Whoever leads next is told again.
+            // The manager repeats the instruction to the next leader.
             LOG.info(
-                    "event=fence-not-known shard={} epoch={} why=\"{}\"",
+                    "event=fence-outcome-unknown shard={} epoch={} why=\"{}\"",
                     order.message().getShard(),
                     order.epoch(),
                     String.valueOf(failure));

@@ -8,9 +8,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Whether most of the voters that would remain after a removal have what was committed when it was asked for: its fence, above all. A
- * server whose disk hangs goes on answering heartbeats; were it needed for the new majority, the removal could never be committed, and
- * the shard would stand still although those that are well were a majority before.
+ * Checks that a majority of the voters remaining after a removal have all entries that were committed when the removal
+ * was requested, in particular its fence. A server with a hung disk still answers heartbeats. If the new majority
+ * depended on it, the removal could never commit, and the shard would stall although its healthy voters were a majority
+ * before.
  *
  * <p>Thread-safe.
  */
@@ -20,13 +21,14 @@ final class FenceQuorumCheck {
     private final Map<GroupId, Wanted> wanted = new ConcurrentHashMap<>();
 
     /**
-     * Looks at them.
+     * Returns whether a majority of the remaining voters has caught up.
      *
-     * @param epoch replica epoch of the removal; asked again with the same, no more is expected than at first
+     * @param epoch replica epoch of the removal; repeated calls with the same epoch use the commit index of the first
+     *     call
      * @param self the leader
-     * @param remaining who would remain, the leader included
+     * @param remaining the voters that would remain, including the leader
      */
-    boolean isWithMost(
+    boolean hasQuorum(
             GroupId group,
             long epoch,
             long commitIndex,
@@ -42,10 +44,10 @@ final class FenceQuorumCheck {
                 .filter(follower -> remaining.contains(follower.id()) && follower.id() != self)
                 .filter(follower -> follower.matchIndex() >= index)
                 .count();
-        boolean isWithMost = 2 * (count + 1) > remaining.size();
-        if (isWithMost) {
+        boolean hasQuorum = 2 * (count + 1) > remaining.size();
+        if (hasQuorum) {
             wanted.remove(group);
         }
-        return isWithMost;
+        return hasQuorum;
     }
 }

@@ -8,24 +8,24 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out one kind of instruction. Called on a control thread, for one instruction about a group at a time; may wait for
- * the disk, not for others.
+ * Executes one kind of instruction. Called on a control thread, for one instruction per group at a time. It may block
+ * on the disk, but not on other servers.
  */
 @FunctionalInterface
 public interface InstructionAction {
-    /** There is nothing more to wait for. */
-    CompletableFuture<Boolean> OBEYED = CompletableFuture.completedFuture(true);
+    /** The instruction has been executed. */
+    CompletableFuture<Boolean> EXECUTED = CompletableFuture.completedFuture(true);
 
     /** Nothing was done, because nothing can be done now or here. */
-    CompletableFuture<Boolean> LEFT = CompletableFuture.completedFuture(false);
+    CompletableFuture<Boolean> SKIPPED = CompletableFuture.completedFuture(false);
 
     /**
      * An instruction.
      *
      * @param managerTerm term of the manager it came from
-     * @param group what it is about
-     * @param known what the ledger says of the group, or null
-     * @param message as it came
+     * @param group the group that it concerns
+     * @param known the group's ledger entry, or null
+     * @param message the instruction as received
      */
     record Order(long managerTerm, GroupId group, @Nullable LedgerEntry known, Instruction message) {
         long epoch() {
@@ -38,10 +38,10 @@ public interface InstructionAction {
     }
 
     /**
-     * Obeys.
+     * Executes the instruction.
      *
-     * @return completes when the next instruction about the group may be obeyed: true if this one was, or was done already
-     * @throws RefusedException if it must not be obeyed
+     * @return completes when the next instruction for the group may start; true if this one was executed now or earlier
+     * @throws RefusedException if it must not be executed
      */
     CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException;
 }

@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Obeys the manager, as far as the ledger and the shards' own logs allow. The manager repeats an instruction until reports show
- * that it was done, so whatever goes wrong here is tried again.
+ * Dispatches the manager's instructions to their actions, as far as the ledger and the shards' logs allow. The manager
+ * repeats an instruction until reports show that it is done, so every failure here is retried.
  *
- * <p>Thread-safe. At most one instruction per group is being obeyed; others for it are dropped meanwhile.
+ * <p>Thread-safe. At most one instruction per group runs at a time; others for that group are dropped meanwhile.
  */
 public final class InstructionDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(InstructionDispatcher.class);
@@ -31,7 +31,7 @@ public final class InstructionDispatcher {
     private final InstructionFailures failures;
     private final ReplicaMetrics metrics;
     private final Executor control;
-    private final Set<GroupId> underWay = ConcurrentHashMap.newKeySet();
+    private final Set<GroupId> running = ConcurrentHashMap.newKeySet();
 
     public InstructionDispatcher(
             ReplicaLedger ledger,
@@ -47,9 +47,10 @@ public final class InstructionDispatcher {
     }
 
     /**
-     * Obeys, in the background, or refuses. Reports may show what an instruction did a moment before the next one is taken.
+     * Executes an instruction in the background, or rejects it. Reports may show its effect shortly before the next
+     * instruction is accepted.
      *
-     * @return false if it was dropped unread, because another one for its group is being obeyed
+     * @return false if it was dropped because another instruction for its group is running
      */
     public boolean obey(long managerTerm, Instruction instruction) {
         GroupId group;
@@ -59,13 +60,13 @@ public final class InstructionDispatcher {
             refused(instruction, "it names no group");
             return true;
         }
-        if (!underWay.add(group)) {
+        if (!running.add(group)) {
             return false;
         }
         control.execute(() -> {
             CompletableFuture<Void> unused = act(managerTerm, group, instruction)
-                    .handle((obeyed, failure) -> {
-                        settle(group, instruction, obeyed, failure);
+                    .handle((executed, failure) -> {
+                        settle(group, instruction, executed, failure);
                         return null;
                     });
         });
@@ -82,7 +83,8 @@ public final class InstructionDispatcher {
             }
             return action.act(new InstructionAction.Order(managerTerm, group, known, instruction));
         } catch (RefusedException | IOException | RuntimeException | Error e) {
-            // An error too, such as no memory outside of the heap: the group must not stay "under way" for ever.
+            // Catch errors too, such as running out of direct memory: the group must not stay marked as busy
+            // permanently.
             return CompletableFuture.failedFuture(e);
         }
     }
@@ -91,18 +93,20 @@ public final class InstructionDispatcher {
             throws RefusedException {
         long accepted = ledger.present().managerTerm();
         if (managerTerm < accepted) {
-            throw new RefusedException("manager term " + managerTerm + " is over (obeyed: " + accepted + ")", true);
+            throw new RefusedException(
+                    "manager term " + managerTerm + " is stale (highest accepted: " + accepted + ")", true);
         }
         if (known != null && instruction.getReplicaEpoch() < known.replicaEpoch()) {
             throw new RefusedException(
-                    "replica epoch " + instruction.getReplicaEpoch() + " is over (obeyed: " + known.replicaEpoch()
-                            + ")",
+                    "replica epoch " + instruction.getReplicaEpoch() + " is stale (highest accepted: "
+                            + known.replicaEpoch() + ")",
                     true);
         }
     }
 
-    /** It is known what came of an instruction: the next one about the group is taken. */
-    private void settle(GroupId group, Instruction instruction, @Nullable Boolean obeyed, @Nullable Throwable failure) {
+    /** Records the result of an instruction and allows the next one for the group. */
+    private void settle(
+            GroupId group, Instruction instruction, @Nullable Boolean executed, @Nullable Throwable failure) {
         String refusal = refusalOf(failure);
         if (refusal != null) {
             if (!isStale(failure)) {
@@ -115,16 +119,16 @@ public final class InstructionDispatcher {
                     instruction.getShard(),
                     instruction.getActionCase(),
                     failure);
-        } else if (Boolean.TRUE.equals(obeyed)) {
+        } else if (Boolean.TRUE.equals(executed)) {
             failures.clear(group);
         }
-        underWay.remove(group);
+        running.remove(group);
         if (refusal != null) {
             refused(instruction, refusal);
         }
     }
 
-    /** Why it was refused; null when it was not, whatever else became of it. */
+    /** The reason for the rejection; null if the instruction succeeded or failed in another way. */
     private static @Nullable String refusalOf(@Nullable Throwable failure) {
         if (failure instanceof RefusedException || failure instanceof IllegalArgumentException) {
             return String.valueOf(failure.getMessage());

@@ -5,8 +5,8 @@ import io.ringkv.server.replica.ledger.ReplicaLedger;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * What came of the last instruction about each group that could not be carried out, for the report to the manager. Holds at
- * most one sentence per group in the ledger. Thread-safe.
+ * Remembers why the last instruction for each group failed, for the report to the manager. Holds at most one message
+ * per group in the ledger. Thread-safe.
  */
 public final class InstructionFailures {
     private static final int MAX_CHARS = 300;
@@ -24,7 +24,7 @@ public final class InstructionFailures {
         }
     }
 
-    /** The last instruction was obeyed. */
+    /** Clears the failure after an instruction has succeeded. */
     void clear(GroupId group) {
         failures.remove(group);
     }

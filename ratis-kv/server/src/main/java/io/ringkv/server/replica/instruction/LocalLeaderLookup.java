@@ -12,18 +12,20 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** What the instructions to a shard's leader have in common: who leads here, and what it knows. */
+/**
+ * Finds the local leader replica that an instruction is addressed to, and captures its state for {@link VoterRules}.
+ */
 public final class LocalLeaderLookup {
-    private static final long MOST_SILENT_MILLIS = 1_000;
+    private static final long MAX_UNRESPONSIVE_MILLIS = 1_000;
     private static final VoterRules.Situation NOT_LEADING =
             new VoterRules.Situation(false, 0, 0, 0, Set.of(), false, 0, Set.of());
 
     /**
-     * A replica at one moment.
+     * A leader's state at one moment.
      *
-     * @param meta what the shard knows of itself by what was applied
-     * @param term the term in which all this was so
-     * @param situation what the rules ask for
+     * @param meta the shard's applied metadata
+     * @param term the term in which the state was read
+     * @param situation the input of the rules
      */
     record Leader(
             HostedReplica replica, RaftDivision division, ShardMeta meta, long term, VoterRules.Situation situation) {}
@@ -49,7 +51,7 @@ public final class LocalLeaderLookup {
         HostedReplica replica = replicas.of(order.group());
         RaftDivision division = replica == null ? null : replica.raftDivision();
         if (replica == null || division == null) {
-            throw new RefusedException("this server has no open replica of it");
+            throw new RefusedException("this server has no open replica of the group");
         }
         DivisionState state = division.state();
         if (!state.running() || !state.ready() || !state.settled() || replica.failure() != null) {
@@ -62,11 +64,11 @@ public final class LocalLeaderLookup {
         return new Leader(replica, division, meta, state.term(), situation(division, state, meta));
     }
 
-    /** Of a division that leads: this server, and those who have answered lately. */
+    /** Returns this leader and the followers that have responded to it recently. */
     Set<Long> answering(RaftDivision division) {
         Set<Long> answering = new HashSet<>(Set.of(self.value()));
         for (FollowerProgress follower : division.followers()) {
-            if (follower.silentMillis() <= MOST_SILENT_MILLIS) {
+            if (follower.silentMillis() <= MAX_UNRESPONSIVE_MILLIS) {
                 answering.add(follower.id());
             }
         }
@@ -85,7 +87,7 @@ public final class LocalLeaderLookup {
                 answering(division));
     }
 
-    /** What the rules are asked about. */
+    /** The input of the rules, for a leader or for null. */
     static VoterRules.Situation situationOf(@Nullable Leader leader) {
         return leader == null ? NOT_LEADING : leader.situation();
     }
@@ -100,8 +102,8 @@ public final class LocalLeaderLookup {
     }
 
     /**
-     * Remembers the manager. The replica epoch is not remembered here: what a leader may do is fenced by its log, and what its
-     * server may do to its own replica by the ledger; the two must not get into each other's way.
+     * Records the manager term. The replica epoch is not recorded here: the log fences what a leader may do, the ledger
+     * fences what a server may do to its own replica, and the two must not interfere.
      */
     void accept(InstructionAction.Order order) {
         if (order.managerTerm() > ledger.present().managerTerm()) {

@@ -14,7 +14,7 @@ import io.ringkv.server.replica.ledger.ReplicaLedger;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** What making the first replicas of a shard and making one that joins have in common. */
+/** The steps shared by creating an initial replica and preparing a joining one. */
 public final class NewReplicas {
     private final ReplicaLedger ledger;
     private final HostedReplicas replicas;
@@ -32,9 +32,9 @@ public final class NewReplicas {
     }
 
     /**
-     * What the ledger is to say while the replica is being made.
+     * Returns the ledger entry for a replica that is being created.
      *
-     * @throws RefusedException if the instruction cannot be meant
+     * @throws RefusedException if the instruction is invalid
      */
     LedgerEntry entry(InstructionAction.Order order, @Nullable TokenRange range, long rangeEpoch, int level)
             throws RefusedException {
@@ -64,17 +64,17 @@ public final class NewReplicas {
 
     private void checkIncarnation(LedgerEntry entry) throws RefusedException {
         for (LedgerEntry other : ledger.present().entries().values()) {
-            boolean sameLife = other.shard().equals(entry.shard())
+            boolean conflicts = other.shard().equals(entry.shard())
                     && other.incarnation() >= entry.incarnation()
                     && !other.group().equals(entry.group());
-            if (sameLife) {
+            if (conflicts) {
                 throw new RefusedException(
-                        "the ledger knows incarnation " + other.incarnation() + " of the shard already");
+                        "the ledger already has incarnation " + other.incarnation() + " of the shard");
             }
         }
     }
 
-    /** Writes it into the ledger, with the manager it comes from; durable when this returns. */
+    /** Durably writes the entry and the instruction's manager term to the ledger. */
     void write(InstructionAction.Order order, LedgerEntry entry) {
         ledger.change(present -> present.withManagerTerm(order.managerTerm()).with(entry));
     }

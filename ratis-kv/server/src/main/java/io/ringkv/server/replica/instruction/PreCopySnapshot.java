@@ -8,15 +8,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sees to it that a new voter copies a young snapshot. It gets the newest one and replays all entries since, which may be the
- * work of half a minute for everybody, on the machine of the leader too; to write another snapshot is the work of a moment.
+ * Takes a fresh snapshot before a voter is added. A new voter copies the latest snapshot and replays all later entries,
+ * which can load the servers involved, including the leader, for half a minute. Writing a new snapshot is much cheaper.
  *
- * <p>Only a matter of cost: whoever waits here for too long goes on without, and gets the older snapshot with more of the log.
+ * <p>This is only an optimization: after a timeout the change proceeds with the older snapshot and more of the log.
  *
  * <p>Thread-safe.
  */
 public final class PreCopySnapshot {
-    private static final long LONGEST_WAIT_MILLIS = 20_000;
+    private static final long MAX_WAIT_MILLIS = 20_000;
 
     private final NanoClock clock;
     private final Map<GroupId, Request> requests = new ConcurrentHashMap<>();
@@ -29,8 +29,8 @@ public final class PreCopySnapshot {
     }
 
     /**
-     * Whether a voter should be added a little later, when a snapshot that is being written is there. Asks for one at the first
-     * call for a change, if it is worth it.
+     * Whether adding the voter should wait for a snapshot that is being written. The first call for a change requests
+     * one, if that is worthwhile.
      *
      * @param replicaEpoch of the fence under which the voter is to be added
      */
@@ -41,6 +41,6 @@ public final class PreCopySnapshot {
             return machine.awaitsSnapshot(true);
         }
         long waitedMillis = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - request.atNanos());
-        return waitedMillis < LONGEST_WAIT_MILLIS && machine.awaitsSnapshot(false);
+        return waitedMillis < MAX_WAIT_MILLIS && machine.awaitsSnapshot(false);
     }
 }

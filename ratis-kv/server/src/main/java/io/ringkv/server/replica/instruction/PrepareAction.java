@@ -13,12 +13,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes a replica that is to join a shard: without voters, and with a term below which it obeys no leader.
+ * Creates a replica that is to join a shard. It has no voters, and a term floor below which it accepts no leader.
  *
- * <p>Order, of which every step may be the last before a crash: PREPARED in the ledger; leftovers deleted; the directory,
- * complete or not at all; JOINING in the ledger; the group is opened. Up to JOINING nothing was ever acknowledged from the
- * replica, so whatever is found is discarded and made anew by the next instruction. From JOINING on a leader may make it a
- * voter at any moment, so it is treated like a member: it comes back with what it had, or is LOST; never blank.
+ * <p>The steps, any of which may be the last before a crash: record PREPARED in the ledger; delete leftovers; create
+ * the directory atomically; record JOINING; open the group. Before JOINING the replica has acknowledged nothing, so its
+ * files are discarded and recreated by the next instruction. From JOINING on, a leader may make it a voter at any
+ * moment, so it is treated like a member: it restarts with its state or is LOST, but never restarts empty.
  */
 public final class PrepareAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(PrepareAction.class);
@@ -44,9 +44,9 @@ public final class PrepareAction implements InstructionAction {
                 known == null ? 0 : known.replicaEpoch(),
                 order.epoch(),
                 prepare.getTermFloor());
-        if (!verdict.isToBeObeyed()) {
+        if (!verdict.shouldExecute()) {
             noteEpoch(order, known);
-            return OBEYED;
+            return EXECUTED;
         }
         LedgerEntry entry = newReplicas
                 .entry(
@@ -77,10 +77,10 @@ public final class PrepareAction implements InstructionAction {
                 prepare.getTermFloor(),
                 order.epoch());
         newReplicas.host(joining);
-        return OBEYED;
+        return EXECUTED;
     }
 
-    /** It is there already; what is older than this instruction must not delete it any more. */
+    /** The replica already exists. Raises its epoch, so that older instructions can no longer delete it. */
     private void noteEpoch(Order order, @Nullable LedgerEntry known) {
         if (known != null && known.replicaEpoch() < order.epoch()) {
             newReplicas.write(order, known.withEpoch(order.epoch(), order.managerTerm()));

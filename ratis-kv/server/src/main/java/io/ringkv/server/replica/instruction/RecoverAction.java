@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the only replica of a shard's new life out of this server's replica of the former one, whose majority is lost.
+ * Creates the only replica of a shard's new incarnation from this server's replica of the previous one, which has lost
+ * its majority.
  *
- * <p>Order, of which every step may be the last before a crash: the former group is closed; the new one is PREPARED in the
- * ledger; its directory is made, with the snapshot, complete or not at all; then one write of the ledger makes the new one a
- * MEMBER and the former one REMOVED; the former one's directory is set aside, not deleted. Up to that write nothing of the
- * former replica was changed, and the instruction, which is repeated, begins again; from then on the former replica never
- * takes part any more.
+ * <p>The steps, any of which may be the last before a crash: close the old group; record the new one as PREPARED in the
+ * ledger; create its directory with the snapshot, atomically; in one ledger write, make the new replica a MEMBER and
+ * the old one REMOVED; quarantine the old directory instead of deleting it. Until that write the old replica is
+ * unchanged, and the repeated instruction starts over. After it, the old replica never takes part again.
  */
 public final class RecoverAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(RecoverAction.class);
@@ -73,10 +73,10 @@ public final class RecoverAction implements InstructionAction {
             if (replicas.of(known.group()) == null) {
                 newReplicas.host(known);
             }
-            return OBEYED;
+            return EXECUTED;
         }
         if (known != null && known.state() != LedgerEntry.State.PREPARED) {
-            throw new RefusedException("the ledger knows the group already, as " + known.state());
+            throw new RefusedException("the ledger already has the group, as " + known.state());
         }
         RecoverReplica recover = order.message().getRecover();
         if (recover.getVoter().getServerId() != self.value()) {
@@ -137,10 +137,10 @@ public final class RecoverAction implements InstructionAction {
                 former.group(),
                 recovered.position());
         try {
-            paths.setAside(former.group());
+            paths.moveToQuarantine(former.group());
         } catch (IOException e) {
-            // The next start does it. The shard is recovered.
-            LOG.warn("event=former-replica-not-set-aside group={}", former.group(), e);
+            // The shard is recovered; the next start quarantines the directory.
+            LOG.warn("event=former-replica-not-quarantined group={}", former.group(), e);
         }
     }
 }

@@ -1,12 +1,14 @@
 package io.ringkv.server.replica.instruction;
 
-/** An instruction is not obeyed. The message says why, for people. */
+/** Thrown when an instruction is rejected. The message gives a human-readable reason. */
 final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final boolean stale;
 
-    /** @param stale the instruction is merely late: another one has taken its place, and nobody need be told */
+    /**
+     * @param stale whether the instruction was merely superseded by a newer one, which need not be reported
+     */
     RefusedException(String message, boolean stale) {
         super(message);
         this.stale = stale;

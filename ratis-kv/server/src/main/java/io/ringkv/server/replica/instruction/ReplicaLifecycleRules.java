@@ -6,21 +6,21 @@ import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a server may make a replica that joins a group, and whether it may delete one, by what its ledger says. Pure.
+ * Decides from the ledger whether a server may create a joining replica, or delete a replica. Pure.
  *
- * <p>The fears behind the rules: a replica that was a voter comes back blank, having forgotten what it acknowledged; and a
- * late instruction deletes a replica that is a voter again.
+ * <p>The rules prevent two hazards: a former voter comes back empty, having lost what it acknowledged; and a late
+ * instruction deletes a replica that has become a voter again.
  */
 final class ReplicaLifecycleRules {
     private ReplicaLifecycleRules() {}
 
     /**
-     * Decides about a preparation.
+     * Decides about a prepare instruction.
      *
      * @param known what the ledger says; null = it does not know the group
-     * @param knownEpoch highest replica epoch obeyed
+     * @param knownEpoch highest replica epoch accepted
      * @param epoch replica epoch of the instruction
-     * @param termFloor term below which the replica is to obey no leader
+     * @param termFloor term below which the replica accepts no leader
      */
     static Verdict prepare(LedgerEntry.@Nullable State known, long knownEpoch, long epoch, long termFloor) {
         if (termFloor < 1) {
@@ -30,22 +30,23 @@ final class ReplicaLifecycleRules {
             return Verdict.OBEY;
         }
         if (epoch < knownEpoch) {
-            return overtaken(epoch, knownEpoch);
+            return superseded(epoch, knownEpoch);
         }
         return switch (known) {
-            // It was interrupted, or is done again before it was ever opened.
+            // The previous attempt was interrupted, or is repeated before the replica was ever opened.
             case PREPARED -> Verdict.OBEY;
             case JOINING -> Verdict.DONE;
-            // A late copy of the instruction that it came from; else something it did not hear the end of.
+            // A late duplicate of the instruction that created it, or else a replica left over from an earlier
+            // operation.
             case MEMBER ->
                 epoch == knownEpoch
                         ? Verdict.DONE
-                        : Verdict.refuse("this server has a replica already, which must be cleaned first");
+                        : Verdict.refuse("this server already has a replica, which must be deleted first");
             case REMOVED, LOST ->
                 epoch > knownEpoch
                         ? Verdict.OBEY
                         : Verdict.stale("the replica is " + known + " at replica epoch " + knownEpoch
-                                + ", and is made anew only by a higher one");
+                                + ", and only a higher epoch can recreate it");
         };
     }
 
@@ -53,12 +54,12 @@ final class ReplicaLifecycleRules {
      * Decides about a deletion.
      *
      * @param known what the ledger says
-     * @param knownEpoch highest replica epoch obeyed
+     * @param knownEpoch highest replica epoch accepted
      * @param epoch replica epoch of the instruction
      * @param self this server
      * @param voters the committed configuration that is the reason for the deletion
-     * @param named where that lies in the log
-     * @param newest where the newest configuration lies that the replica itself knows, committed or not
+     * @param named log position of that configuration
+     * @param newest log position of the latest configuration that the replica itself knows, committed or not
      */
     static Verdict clean(
             LedgerEntry.State known,
@@ -78,7 +79,7 @@ final class ReplicaLifecycleRules {
             return Verdict.refuse("this server is one of the voters it names");
         }
         if (epoch <= knownEpoch) {
-            return overtaken(epoch, knownEpoch);
+            return superseded(epoch, knownEpoch);
         }
         boolean knowsNothingNewer =
                 known == LedgerEntry.State.PREPARED || known == LedgerEntry.State.LOST || !isAfter(newest, named);
@@ -88,15 +89,15 @@ final class ReplicaLifecycleRules {
     }
 
     /**
-     * By term first: what a replica has beyond the named entry, and of an earlier term, was never committed. Where a term is
-     * not known, by index alone: an entry that lies further on might be a later one.
+     * Compares terms first: an entry beyond the named one but from an earlier term was never committed. If a term is
+     * unknown, compares only indexes, since an entry with a higher index might be newer.
      */
     private static boolean isAfter(LogPosition newest, LogPosition named) {
         boolean isByIndex = newest.term() == named.term() || newest.term() == 0 || named.term() == 0;
         return isByIndex ? newest.index() > named.index() : newest.term() > named.term();
     }
 
-    private static Verdict overtaken(long epoch, long knownEpoch) {
-        return Verdict.stale("replica epoch " + epoch + " is over (obeyed: " + knownEpoch + ")");
+    private static Verdict superseded(long epoch, long knownEpoch) {
+        return Verdict.stale("replica epoch " + epoch + " is stale (highest accepted: " + knownEpoch + ")");
     }
 }

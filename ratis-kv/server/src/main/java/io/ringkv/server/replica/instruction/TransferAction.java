@@ -10,30 +10,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands the leadership of a shard that is led here to another voter.
+ * Transfers the leadership of a shard from this server to another voter.
  *
- * <p>Writes wait meanwhile, so it is not tried with one that is silent, and is given up when the other could have been elected
- * long ago.
+ * <p>Writes wait during a transfer, so it is not attempted with an unresponsive target, and it is aborted once the
+ * target has had ample time to be elected.
  */
 public final class TransferAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(TransferAction.class);
 
     private final ServerId self;
     private final HostedReplicas replicas;
-    private final LocalLeaderLookup desk;
+    private final LocalLeaderLookup leaders;
     private final InstructionFailures failures;
     private final int timeoutMillis;
 
-    /** @param timeoutMillis after which this server goes on leading */
+    /**
+     * @param timeoutMillis after this time the transfer is aborted and this server remains leader
+     */
     public TransferAction(
             ServerId self,
             HostedReplicas replicas,
-            LocalLeaderLookup desk,
+            LocalLeaderLookup leaders,
             InstructionFailures failures,
             int timeoutMillis) {
         this.self = self;
         this.replicas = replicas;
-        this.desk = desk;
+        this.leaders = leaders;
         this.failures = failures;
         this.timeoutMillis = timeoutMillis;
     }
@@ -43,20 +45,20 @@ public final class TransferAction implements InstructionAction {
         HostedReplica replica = replicas.of(order.group());
         RaftDivision division = replica == null ? null : replica.raftDivision();
         if (division == null) {
-            throw new RefusedException("this server has no open replica of it");
+            throw new RefusedException("this server has no open replica of the group");
         }
         long target = order.message().getTransferLeader().getTarget();
         if (!division.leadsAndIsReady() || target == self.value()) {
-            // Done already, or somebody else leads: the reports say so.
-            return LEFT;
+            // Already done, or another server leads; the reports will show that.
+            return SKIPPED;
         }
         if (!division.state().voters().contains(target)) {
             throw new RefusedException("the target is not among the voters");
         }
-        if (!desk.answering(division).contains(target)) {
-            throw new RefusedException("the target does not answer");
+        if (!leaders.answering(division).contains(target)) {
+            throw new RefusedException("the target is not responding");
         }
-        desk.accept(order);
+        leaders.accept(order);
         return division.transferLeadership(target, timeoutMillis)
                 .handle((done, failure) -> settle(order, target, failure));
     }

@@ -3,10 +3,10 @@ package io.ringkv.server.replica.instruction;
 import java.util.Objects;
 
 /**
- * What is decided about an instruction.
+ * The decision about an instruction.
  *
  * @param kind the decision
- * @param why the reason, for people; empty when there is nothing to explain
+ * @param why human-readable reason; empty if there is nothing to explain
  */
 record Verdict(Kind kind, String why) {
     /** The decision. */
@@ -15,7 +15,7 @@ record Verdict(Kind kind, String why) {
         OBEY,
         /** It is done already. */
         DONE,
-        /** Not now, or not here: it is under way, or somebody else leads. The manager sees that and asks again. */
+        /** Not now, or not here: it is under way, or another server leads. The manager sees that and asks again. */
         WAIT,
         /** Another instruction has taken its place. */
         STALE,
@@ -44,7 +44,7 @@ record Verdict(Kind kind, String why) {
     }
 
     /** Whether there is something to do; throws when the instruction is refused. */
-    boolean isToBeObeyed() throws RefusedException {
+    boolean shouldExecute() throws RefusedException {
         if (kind == Kind.STALE || kind == Kind.REFUSE) {
             throw new RefusedException(why, kind == Kind.STALE);
         }

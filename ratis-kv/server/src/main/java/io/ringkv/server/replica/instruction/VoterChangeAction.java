@@ -13,51 +13,52 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Adds or removes one voter of a shard that is led here, if {@link VoterRules} allow it.
+ * Adds or removes one voter of a shard that this server leads, if {@link VoterRules} allow it.
  *
- * <p>Between the look at the applied fence and the change itself leadership could be lost and won again, with another fence in
- * between: Ratis takes no condition on its term. Its compare-and-set on the voters bounds what that can do; and afterwards it
- * is looked once more, and a change that is only staged is ended.
+ * <p>Between checking the applied fence and making the change, leadership could be lost and regained with another fence
+ * in between, because Ratis cannot make the change conditional on a term. Its compare-and-set on the voters limits the
+ * damage. The fence is also checked again afterwards, and a change that is only staged is then aborted.
  *
- * <p>Not waited for: catching up takes as long as it takes, and must be possible to end. What comes of it shows in reports.
+ * <p>The action does not wait for the change: catch-up can take arbitrarily long and must remain abortable. The result
+ * appears in reports.
  */
 public final class VoterChangeAction implements InstructionAction {
     private static final Logger LOG = LoggerFactory.getLogger(VoterChangeAction.class);
     private static final long STEP_DOWN_TIMEOUT_MILLIS = 2_000;
 
-    private final LocalLeaderLookup desk;
+    private final LocalLeaderLookup leaders;
     private final InstructionFailures failures;
     private final PreCopySnapshot snapshots;
-    private final FenceQuorumCheck spread = new FenceQuorumCheck();
+    private final FenceQuorumCheck fenceQuorum = new FenceQuorumCheck();
 
-    public VoterChangeAction(LocalLeaderLookup desk, InstructionFailures failures, PreCopySnapshot snapshots) {
-        this.desk = desk;
+    public VoterChangeAction(LocalLeaderLookup leaders, InstructionFailures failures, PreCopySnapshot snapshots) {
+        this.leaders = leaders;
         this.failures = failures;
         this.snapshots = snapshots;
     }
 
     @Override
     public CompletableFuture<Boolean> act(Order order) throws RefusedException {
-        LocalLeaderLookup.Leader leader = desk.leader(order);
+        LocalLeaderLookup.Leader leader = leaders.leader(order);
         VoterRules.Change change = changeOf(order);
         Verdict verdict = VoterRules.change(LocalLeaderLookup.situationOf(leader), change);
-        if (!verdict.isToBeObeyed() || leader == null) {
-            return verdict.kind() == Verdict.Kind.DONE ? OBEYED : LEFT;
+        if (!verdict.shouldExecute() || leader == null) {
+            return verdict.kind() == Verdict.Kind.DONE ? EXECUTED : SKIPPED;
         }
         if (leader.replica().fenceProposed() > order.epoch()) {
             throw new RefusedException("a later fence has been proposed", true);
         }
         ShardStateMachine machine = leader.replica().machine();
         if (change.addition() && machine != null && snapshots.isAwaited(order.group(), machine, order.epoch())) {
-            // The instruction comes again.
-            return LEFT;
+            // The manager will repeat the instruction.
+            return SKIPPED;
         }
-        if (!change.addition() && !isFenceWithMost(order, leader, change)) {
-            return LEFT;
+        if (!change.addition() && !fenceHasQuorum(order, leader, change)) {
+            return SKIPPED;
         }
         List<RaftMember> present = leader.division().members();
         List<RaftMember> wanted = wanted(present, order.message());
-        desk.accept(order);
+        leaders.accept(order);
         LOG.info(
                 "event=voters-changing shard={} operation={} from={} to={}",
                 leader.replica().shard(),
@@ -69,11 +70,11 @@ public final class VoterChangeAction implements InstructionAction {
         if (!LocalLeaderLookup.isUnchanged(leader)) {
             endStaging(leader.division(), order);
         }
-        return OBEYED;
+        return EXECUTED;
     }
 
-    private boolean isFenceWithMost(Order order, LocalLeaderLookup.Leader leader, VoterRules.Change removal) {
-        return spread.isWithMost(
+    private boolean fenceHasQuorum(Order order, LocalLeaderLookup.Leader leader, VoterRules.Change removal) {
+        return fenceQuorum.hasQuorum(
                 order.group(),
                 order.epoch(),
                 leader.division().state().commitIndex(),

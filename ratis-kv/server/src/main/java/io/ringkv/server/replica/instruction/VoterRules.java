@@ -4,15 +4,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Whether the leader of a shard may carry out what it is told about the shard's voters. Pure.
+ * Decides whether a shard's leader may execute an instruction about the shard's voters. Pure.
  *
- * <p>The fear behind the rules: an instruction of an operation that was undone arrives late and changes the voters behind
- * the manager's back. So every change names its fence, an entry of the shard's own log that every later one overrides, and
- * the voters it expects; and only a leader that has applied its log so far that it knows the newest fence decides.
+ * <p>The rules prevent a late instruction of a rolled-back operation from changing the voters without the manager's
+ * knowledge. Every change names the voters that it expects, and its fence: an entry in the shard's log that every later
+ * fence overrides. Only a leader that has applied enough of its log to know the latest fence decides.
  */
 final class VoterRules {
     /**
-     * What is known where the instruction arrived.
+     * The state of the replica that received the instruction.
      *
      * @param leads this replica leads and has applied the first entry of its term
      * @param self this server
@@ -20,8 +20,8 @@ final class VoterRules {
      * @param fenceOperation operation of that fence
      * @param voters voters of the newest configuration
      * @param changing that configuration is transitional, or not committed yet
-     * @param staged who is being caught up before it becomes a voter; 0 = nobody
-     * @param answering who answered the leader lately, itself included
+     * @param staged the server that is catching up before it becomes a voter; 0 if none
+     * @param answering the leader and the followers that have responded recently
      */
     record Situation(
             boolean leads,
@@ -42,7 +42,7 @@ final class VoterRules {
      * A change of one voter.
      *
      * @param addition or else removal
-     * @param voter who is to become a voter, or to be one no more
+     * @param voter the server to add or remove
      * @param expected voters before
      * @param epoch replica epoch of the instruction
      * @param operation operation of the instruction
@@ -76,7 +76,7 @@ final class VoterRules {
         if (now.fenceEpoch() == epoch && now.fenceOperation() == operation) {
             return Verdict.DONE;
         }
-        return now.fenceEpoch() < epoch ? Verdict.OBEY : overtaken(now, epoch, operation);
+        return now.fenceEpoch() < epoch ? Verdict.OBEY : superseded(now, epoch, operation);
     }
 
     /** Decides about a change of voters. */
@@ -96,26 +96,26 @@ final class VoterRules {
             return Verdict.refuse("a leader cannot be removed: leadership must be transferred first");
         }
         if (now.changing() || now.staged() == change.voter()) {
-            return Verdict.wait("a change of voters is under way");
+            return Verdict.wait("a voter change is in progress");
         }
         if (now.staged() != 0) {
-            return Verdict.refuse("another server is being caught up");
+            return Verdict.refuse("another server is catching up");
         }
         if (now.voters().equals(wanted)) {
             return Verdict.DONE;
         }
         if (!now.voters().equals(change.expected())) {
-            return Verdict.refuse("the voters are others than it expects");
+            return Verdict.refuse("the current voters differ from the expected ones");
         }
         return change.addition() ? Verdict.OBEY : checkRemaining(now, wanted);
     }
 
-    /** Ratis would commit a removal that leaves no majority alive, and the shard would stand still for good. */
+    /** Ratis would commit a removal that leaves no majority alive, and the shard would stall permanently. */
     private static Verdict checkRemaining(Situation now, Set<Long> wanted) {
         long answering = wanted.stream().filter(now.answering()::contains).count();
         return 2 * answering > wanted.size()
                 ? Verdict.OBEY
-                : Verdict.refuse("only " + answering + " of the " + wanted.size() + " voters that would remain answer");
+                : Verdict.refuse("only " + answering + " of the " + wanted.size() + " remaining voters are responding");
     }
 
     /** Decides about the end of a staged change. */
@@ -133,11 +133,11 @@ final class VoterRules {
         return now.fenceEpoch() < epoch
                 ? Verdict.refuse("its fence (" + text(epoch, operation) + ") has not been applied: the last one is "
                         + text(now.fenceEpoch(), now.fenceOperation()))
-                : overtaken(now, epoch, operation);
+                : superseded(now, epoch, operation);
     }
 
-    private static Verdict overtaken(Situation now, long epoch, long operation) {
-        return Verdict.stale("its fence (" + text(epoch, operation) + ") is over: the last one is "
+    private static Verdict superseded(Situation now, long epoch, long operation) {
+        return Verdict.stale("its fence (" + text(epoch, operation) + ") is stale: the last one is "
                 + text(now.fenceEpoch(), now.fenceOperation()));
     }
 

@@ -7,15 +7,15 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * All that a server must never forget, at one moment.
+ * An immutable snapshot of the replica ledger: the state that a server must never lose.
  *
- * @param managerTerm highest term of a manager ever obeyed
- * @param bootId which run of the host's operating system the server ran in last; empty = unknown
- * @param stoppedInOrder everything was closed and forced before the server ended
- * @param entries all replicas ever hosted, by group; never dropped
+ * @param managerTerm highest manager term ever accepted
+ * @param bootId the host's boot id when the server last ran; empty if unknown
+ * @param stoppedCleanly whether everything was closed and fsynced before the server exited
+ * @param entries all replicas ever hosted, by group; entries are never dropped
  */
-public record Ledger(long managerTerm, String bootId, boolean stoppedInOrder, SortedMap<GroupId, LedgerEntry> entries) {
-    /** Of a server that has hosted nothing yet. */
+public record Ledger(long managerTerm, String bootId, boolean stoppedCleanly, SortedMap<GroupId, LedgerEntry> entries) {
+    /** The ledger of a server that has not hosted a replica yet. */
     static final Ledger EMPTY = new Ledger(0, "", true, new TreeMap<>());
 
     public Ledger {
@@ -26,34 +26,34 @@ public record Ledger(long managerTerm, String bootId, boolean stoppedInOrder, So
         entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     }
 
-    /** The same with this entry in place of the one of its group. */
+    /** Returns a copy in which this entry replaces that of its group. */
     public Ledger with(LedgerEntry entry) {
         TreeMap<GroupId, LedgerEntry> changed = new TreeMap<>(entries);
         changed.put(entry.group(), entry);
-        return new Ledger(managerTerm, bootId, stoppedInOrder, changed);
+        return new Ledger(managerTerm, bootId, stoppedCleanly, changed);
     }
 
-    /** The same with a manager term that is never lowered. */
+    /** Returns a copy with this manager term, unless the current one is higher. */
     public Ledger withManagerTerm(long term) {
-        return new Ledger(Math.max(managerTerm, term), bootId, stoppedInOrder, entries);
+        return new Ledger(Math.max(managerTerm, term), bootId, stoppedCleanly, entries);
     }
 
-    /** The same, running in this run of the host. */
+    /** Returns a copy that marks the server as running under this boot id. */
     public Ledger running(String boot) {
         return new Ledger(managerTerm, boot, false, entries);
     }
 
-    /** The same, stopped in good order. */
+    /** Returns a copy that marks the server as cleanly stopped. */
     public Ledger stopped() {
         return new Ledger(managerTerm, bootId, true, entries);
     }
 
     /**
-     * Whether the host may have lost what was written but not forced since the server ran last: it did not stop in good
-     * order, and the host's operating system was started anew since, or it is not known whether it was.
+     * Whether writes that were not fsynced may have been lost since the server last ran: it did not stop cleanly, and
+     * the host has rebooted since or may have.
      */
-    public boolean hostStoppedInDisorder(String presentBootId) {
+    public boolean hadUncleanShutdown(String presentBootId) {
         boolean sameRun = !bootId.isEmpty() && bootId.equals(presentBootId);
-        return !stoppedInOrder && !sameRun;
+        return !stoppedCleanly && !sameRun;
     }
 }

@@ -12,18 +12,19 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * The ledger as bytes, big-endian: magic "RKLG", format (u16), flags (u16: 1 = stopped in order), manager term (i64), boot id
- * (text), number of entries (i32), the entries in order of their groups, and a CRC-32C of all bytes before it. An entry:
- * shard, incarnation (i32), group (16 bytes), state (u8), level (i32), replica epoch, manager term, range start, range end,
- * range epoch, committed floor (i64), reason (text). A text: length in bytes (u16), UTF-8.
+ * Encodes and decodes the ledger file. The format is big-endian: magic "RKLG", format (u16), flags (u16: 1 = stopped
+ * cleanly), manager term (i64), boot id (text), number of entries (i32), the entries in order of their groups, and a
+ * CRC-32C of all bytes before it. An entry: shard, incarnation (i32), group (16 bytes), state (u8), level (i32),
+ * replica epoch, manager term, range start, range end, range epoch, committed floor (i64), reason (text). A text:
+ * length in bytes (u16), UTF-8.
  *
- * <p>Every cut and every flipped bit is noticed. Another format is refused, never guessed.
+ * <p>Any truncation or flipped bit is detected. An unknown format is rejected.
  */
 final class LedgerCodec {
     static final int FORMAT = 1;
 
     private static final int MAGIC = 0x524b4c47;
-    private static final int FLAG_STOPPED_IN_ORDER = 1;
+    private static final int FLAG_STOPPED_CLEANLY = 1;
     private static final int HEADER_BYTES = 4 + 2 + 2 + 8;
     private static final int ENTRY_BYTES = 4 + 4 + 16 + 1 + 4 + 6 * 8;
     private static final int CRC_BYTES = 4;
@@ -40,7 +41,7 @@ final class LedgerCodec {
         ByteBuffer out = ByteBuffer.allocate(size);
         out.putInt(MAGIC)
                 .putShort((short) FORMAT)
-                .putShort((short) (ledger.stoppedInOrder() ? FLAG_STOPPED_IN_ORDER : 0))
+                .putShort((short) (ledger.stoppedCleanly() ? FLAG_STOPPED_CLEANLY : 0))
                 .putLong(ledger.managerTerm());
         putText(out, boot);
         out.putInt(ledger.entries().size());
@@ -70,7 +71,9 @@ final class LedgerCodec {
         out.putShort((short) text.length).put(text);
     }
 
-    /** @throws LedgerDamagedException if the bytes are cut or damaged, or of another format */
+    /**
+     * @throws LedgerDamagedException if the bytes are truncated or corrupt, or of another format
+     */
     static Ledger decode(byte[] bytes) throws LedgerDamagedException {
         int end = bytes.length - CRC_BYTES;
         if (end < HEADER_BYTES) {
@@ -78,11 +81,11 @@ final class LedgerCodec {
         }
         ByteBuffer in = ByteBuffer.wrap(bytes);
         if (in.getInt() != MAGIC) {
-            throw new LedgerDamagedException("it does not begin like a ledger");
+            throw new LedgerDamagedException("it does not start with the magic number of a ledger");
         }
         int format = Short.toUnsignedInt(in.getShort());
         if (checksum(bytes, end) != in.getInt(end)) {
-            throw new LedgerDamagedException("its checksum does not agree");
+            throw new LedgerDamagedException("its checksum does not match");
         }
         if (format != FORMAT) {
             throw new LedgerDamagedException("it has format " + format + " (known: " + FORMAT + ")");
@@ -90,7 +93,7 @@ final class LedgerCodec {
         try {
             return read(in.limit(end));
         } catch (BufferUnderflowException | IllegalArgumentException e) {
-            throw new LedgerDamagedException("its contents make no sense: " + e.getMessage());
+            throw new LedgerDamagedException("its contents are invalid: " + e.getMessage());
         }
     }
 
@@ -107,7 +110,7 @@ final class LedgerCodec {
         if (in.hasRemaining()) {
             throw new LedgerDamagedException(in.remaining() + " bytes follow its contents");
         }
-        return new Ledger(managerTerm, bootId, (flags & FLAG_STOPPED_IN_ORDER) != 0, entries);
+        return new Ledger(managerTerm, bootId, (flags & FLAG_STOPPED_CLEANLY) != 0, entries);
     }
 
     private static LedgerEntry getEntry(ByteBuffer in) {

@@ -1,6 +1,6 @@
 package io.ringkv.server.replica.ledger;
 
-/** The bytes are not a ledger as this release writes it. */
+/** Thrown when the ledger file is corrupt or has a format that this release does not know. */
 final class LedgerDamagedException extends Exception {
     private static final long serialVersionUID = 1L;
 

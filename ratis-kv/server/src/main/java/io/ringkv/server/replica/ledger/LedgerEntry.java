@@ -6,20 +6,21 @@ import io.ringkv.common.ring.TokenRange;
 import java.util.Objects;
 
 /**
- * What a server must never forget about a replica it hosts or hosted: one life of a shard on this server.
+ * The durable record of a replica that this server hosts or has hosted: one incarnation of a shard.
  *
  * @param shard number of the shard
- * @param group the Raft group of this life
- * @param incarnation which life of the shard
- * @param state what this server is to the group
+ * @param group the Raft group of this incarnation
+ * @param incarnation the shard's incarnation
+ * @param state this server's role in the group
  * @param replicaEpoch highest replica epoch accepted in an instruction
  * @param managerTerm term of the manager that gave it
- * @param range tokens of the shard when it was created; from then on the shard's own log says
+ * @param range tokens of the shard when it was created; later changes are in the shard's log
  * @param rangeEpoch range epoch when it was created
  * @param level log level at which it was created
- * @param committedFloor index up to which this replica certainly held committed entries; -1 = none known. A log that ends
- *     below has lost what was acknowledged. While it is JOINING: where a committed configuration lies that does not name it
- * @param reason why it is LOST; empty else
+ * @param committedFloor index up to which this replica certainly held committed entries; -1 = none known. A log that
+ *     ends below has lost what was acknowledged. While it is JOINING: the index of a committed configuration that
+ *     excludes it
+ * @param reason why it is LOST; otherwise empty
  */
 public record LedgerEntry(
         ShardId shard,
@@ -35,9 +36,11 @@ public record LedgerEntry(
         String reason) {
     static final int MAX_REASON_CHARS = 500;
 
-    /** What a server is to a group. */
+    /** A server's role in a group. */
     public enum State {
-        /** Its directory is being made; it has never been opened, so it has neither voted nor acknowledged anything. */
+        /**
+         * Its directory is being created; it has never been opened, so it has neither voted nor acknowledged anything.
+         */
         PREPARED(1),
         /** It is, or was, a voter: what it acknowledged counts. */
         MEMBER(2),
@@ -46,8 +49,8 @@ public record LedgerEntry(
         /** What it acknowledged is gone. It must leave the configuration before it may be prepared again. */
         LOST(4),
         /**
-         * Its directory was made for joining, with a term floor and without voters, and is opened. It may be a voter by now,
-         * without having noted it here, so it is as precious as that of a member.
+         * Its directory was created for joining, with a term floor and no voters, and is open. It may have become a
+         * voter without the ledger saying so yet, so its data must be protected like a member's.
          */
         JOINING(5);
 
@@ -77,7 +80,7 @@ public record LedgerEntry(
         }
     }
 
-    /** Cuts a reason that is too long. */
+    /** Validates the fields and truncates an overlong reason. */
     public LedgerEntry {
         Objects.requireNonNull(shard, "shard");
         Objects.requireNonNull(group, "group");
@@ -99,14 +102,14 @@ public record LedgerEntry(
         }
     }
 
-    /** Index that its log must reach. One that joins may have any beginning of the shard's log. */
+    /** The index that its log must reach. A joining replica may hold any prefix of the shard's log. */
     public long leastEnd() {
         return state == State.JOINING ? -1 : committedFloor;
     }
 
     /**
-     * Of one that joins: up to here configurations that name this server mean a replica that it had before, and that was
-     * deleted. -1 = all mean this one.
+     * For a joining replica, the index up to which configurations that name this server refer to an earlier, deleted
+     * replica; -1 if all refer to this one.
      */
     public long absentAt() {
         return state == State.JOINING ? committedFloor : -1;
@@ -127,7 +130,7 @@ public record LedgerEntry(
                 newReason);
     }
 
-    /** The same with a floor that is never lowered. */
+    /** Returns a copy with this floor, unless the current one is higher. */
     public LedgerEntry withFloor(long index) {
         return new LedgerEntry(
                 shard,
@@ -143,7 +146,7 @@ public record LedgerEntry(
                 reason);
     }
 
-    /** The same with an epoch and term that are never lowered. */
+    /** Returns a copy with this epoch and term, unless the current ones are higher. */
     public LedgerEntry withEpoch(long epoch, long term) {
         return new LedgerEntry(
                 shard,

@@ -12,14 +12,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The one file of a server that says what it is to which groups. It lies outside of Ratis' directories, is forced before any
- * effect of what it says, and an entry is never dropped: a server that forgets what it was could vote twice in a term, or
- * acknowledge beside the true leader.
+ * The file that records this server's role in each Raft group. It is kept outside Ratis' directories, is fsynced before
+ * a change takes effect, and never drops an entry: a server that forgot its role could vote twice in a term, or
+ * acknowledge writes alongside the true leader.
  *
- * <p>After a write that failed it is not known what the disk holds: from then on every change is refused, until the server is
- * started anew.
+ * <p>After a failed write the contents of the file are unknown, so all further changes are rejected until the server is
+ * restarted.
  *
- * <p>Thread-safe. A change waits for the disk; reading does not.
+ * <p>Thread-safe. Changes block on the disk; reads do not.
  */
 public final class ReplicaLedger {
     private final Path file;
@@ -32,7 +32,7 @@ public final class ReplicaLedger {
     }
 
     /**
-     * Reads the ledger, or begins one.
+     * Reads the ledger, or creates an empty one.
      *
      * @param mayBegin whether this server may have none: it is new, and holds no replica
      * @throws RingKvException if the file is damaged, or missing although it may not be
@@ -54,8 +54,8 @@ public final class ReplicaLedger {
         } catch (LedgerDamagedException e) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                     .sentence("The replica ledger " + file + " cannot be read: " + e.getMessage() + ".")
-                    .advice("Without it the server could harm its shards: start as a new server with an empty data"
-                            + " directory, and remove this one.")
+                    .advice("Without it the server could corrupt its shards. Start it as a new server with an empty "
+                            + "data directory, and remove the old server from the cluster.")
                     .build();
         } catch (IOException e) {
             throw new RingKvException(
@@ -63,31 +63,36 @@ public final class ReplicaLedger {
         }
     }
 
-    /** Why it takes no changes any more; null while it does. The server is of little use then, and does not look so. */
+    /**
+     * The write failure after which changes are rejected, or null. A server with a broken ledger is of little use,
+     * although it still looks healthy.
+     */
     public synchronized @Nullable IOException broken() {
         return broken;
     }
 
-    /** What it says now. */
+    /** The current contents. */
     public Ledger present() {
         return present;
     }
 
-    /** What it says of this group, or null. */
+    /** The entry of this group, or null. */
     public @Nullable LedgerEntry entry(GroupId group) {
         return present.entries().get(group);
     }
 
     /**
-     * Changes it. When this returns the change is durable.
+     * Changes the ledger. When this returns the change is durable.
      *
-     * @throws RingKvException with {@link ErrorCode#DISK_FAILED} if it could not be written; whoever wanted to act on it
-     *     must not
+     * @throws RingKvException with {@link ErrorCode#DISK_FAILED} if it could not be written; the caller must then not
+     *     act on the change
      */
     public synchronized Ledger change(UnaryOperator<Ledger> change) {
         if (broken != null) {
             throw new RingKvException(
-                    ErrorCode.DISK_FAILED, "The replica ledger takes no changes since a write failed.", broken);
+                    ErrorCode.DISK_FAILED,
+                    "The replica ledger rejects changes because an earlier write failed.",
+                    broken);
         }
         Ledger changed = Objects.requireNonNull(change.apply(present), "changed ledger");
         if (changed.equals(present) && Files.exists(file)) {
@@ -97,7 +102,8 @@ public final class ReplicaLedger {
             DurableFiles.replace(file, LedgerCodec.encode(changed));
         } catch (IOException e) {
             broken = e;
-            throw new RingKvException(ErrorCode.DISK_FAILED, "The replica ledger " + file + " was not written.", e);
+            throw new RingKvException(
+                    ErrorCode.DISK_FAILED, "The replica ledger " + file + " could not be written.", e);
         }
         present = changed;
         return changed;

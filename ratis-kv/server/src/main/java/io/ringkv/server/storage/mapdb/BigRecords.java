@@ -7,19 +7,19 @@ import org.mapdb.Serializer;
 import org.mapdb.Store;
 
 /**
- * Records too big for the tree, each at a numbered place of its own.
+ * Stores records that are too big for the tree, each in a numbered slot of its own.
  *
- * <p>A reader finds the place in the tree and reads it a moment later; meanwhile the writer may have freed it, or given it
- * to another key. So a place begins with the key it belongs to, is used for nothing else ever, and a reader who finds
- * another key there starts over. Freed places are kept for reuse, but not more than fit into little memory; after a restart
- * they are lost, eight bytes each, until the store is next rebuilt.
+ * <p>A reader finds the slot in the tree and reads it a moment later; in between, the writer may have freed it or
+ * reused it for another key. A slot therefore starts with the key that owns it and is never used for anything but big
+ * records, and a reader that finds another key there retries. A bounded number of freed slots is kept for reuse. After
+ * a restart they are leaked, at eight bytes each, until the store is next rebuilt.
  */
 final class BigRecords {
 
-    /** The length of no key, so that a freed place belongs to nobody. */
+    /** Contents of a freed slot: a key length of zero, which matches no key. */
     private static final byte[] FREED = new byte[Long.BYTES];
 
-    private static final int MOST_FREED = 100_000;
+    private static final int MAX_FREED = 100_000;
 
     private final Store store;
     private final ArrayDeque<Long> freed = new ArrayDeque<>();
@@ -28,7 +28,7 @@ final class BigRecords {
         this.store = store;
     }
 
-    /** Writes a record to a new or freed place. */
+    /** Writes a record to a new or freed slot. */
     long add(byte[] key, byte[] record) {
         byte[] contents = contents(key, record);
         Long reused = freed.poll();
@@ -39,22 +39,22 @@ final class BigRecords {
         return reused;
     }
 
-    /** Replaces the record at its place. */
-    void replace(long place, byte[] key, byte[] record) {
-        store.update(place, contents(key, record), Serializer.BYTE_ARRAY_NOSIZE);
+    /** Replaces the record in its slot. */
+    void replace(long slot, byte[] key, byte[] record) {
+        store.update(slot, contents(key, record), Serializer.BYTE_ARRAY_NOSIZE);
     }
 
-    /** Gives the place up. */
-    void free(long place) {
-        store.update(place, FREED, Serializer.BYTE_ARRAY_NOSIZE);
-        if (freed.size() < MOST_FREED) {
-            freed.add(place);
+    /** Frees the slot. */
+    void free(long slot) {
+        store.update(slot, FREED, Serializer.BYTE_ARRAY_NOSIZE);
+        if (freed.size() < MAX_FREED) {
+            freed.add(slot);
         }
     }
 
-    /** The record, or null when the place no longer belongs to the key. */
-    byte @Nullable [] get(long place, byte[] key) {
-        byte[] contents = store.get(place, Serializer.BYTE_ARRAY_NOSIZE);
+    /** The record, or null when the slot no longer belongs to the key. */
+    byte @Nullable [] get(long slot, byte[] key) {
+        byte[] contents = store.get(slot, Serializer.BYTE_ARRAY_NOSIZE);
         if (contents == null || contents.length < Integer.BYTES + key.length) {
             return null;
         }

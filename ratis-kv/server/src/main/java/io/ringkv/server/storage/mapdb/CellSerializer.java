@@ -6,16 +6,17 @@ import org.mapdb.DataOutput2;
 import org.mapdb.serializer.GroupSerializerObjectArray;
 
 /**
- * Values of the tree: a record, or, when that is big, the {@link Long} number of the place beside the tree that holds it.
- * Small records inside the nodes make scans and snapshots fast; big ones there would make every write of a neighbour slow.
+ * Serializes the values of the tree: a small record inline, a big one as the {@link Long} number of its slot in
+ * {@link BigRecords}. Inline records make scans and snapshots fast, but big ones would slow down every write to the
+ * same node.
  */
 final class CellSerializer extends GroupSerializerObjectArray<Object> {
 
     @Override
     public void serialize(DataOutput2 out, Object cell) throws IOException {
-        if (cell instanceof Long place) {
+        if (cell instanceof Long slot) {
             out.packInt(0);
-            out.packLong(place);
+            out.packLong(slot);
         } else {
             byte[] record = (byte[]) cell;
             out.packInt(record.length + 1);

@@ -13,15 +13,14 @@ import org.mapdb.StoreBinary;
 import org.mapdb.StoreBinaryGetLong;
 
 /**
- * A MapDB store in which every record, be it a node of the tree or a big record beside it, ends with a checksum that is
- * verified whenever the record is read: MapDB has none of its own, and what lies in mapped memory may be changed by the disk
- * or the memory below it at any time, while the server runs.
+ * A MapDB store that appends a checksum to every record (tree node or big record) and verifies it on every read. MapDB
+ * has no record checksums, and disk or memory faults can change mapped memory while the server runs.
  *
- * <p>Invariant: no byte of a record is interpreted before its checksum was found right. The checksum is bound to the number of
- * the record, so that a damaged pointer, which leads to another record that is whole, is found too. What it cannot find is a
- * write that the disk has lost without a trace; the digest of the whole state, recomputed with every snapshot, does.
+ * <p>Invariant: no byte of a record is interpreted before its checksum is verified. The checksum includes the record
+ * id, which also detects a corrupt pointer to another intact record. It cannot detect a write that the disk silently
+ * lost; the state digest, which is recomputed with every snapshot, does.
  *
- * <p>Thread-safe as the store below.
+ * <p>As thread-safe as the underlying store.
  */
 final class ChecksummedStore implements StoreBinary {
 
@@ -41,7 +40,7 @@ final class ChecksummedStore implements StoreBinary {
     }
 
     /** Leaves the input at the first byte of the record. */
-    @SuppressWarnings("ThreadPriorityCheck") // Not for the scheduler's sake.
+    @SuppressWarnings("ThreadPriorityCheck") // The yield is not a scheduling hint.
     private static void verify(long recid, DataInput2 input, int size) {
         if (size < CHECKSUM_BYTES) {
             throw damaged(recid, "it has " + size + " bytes");
@@ -64,15 +63,15 @@ final class ChecksummedStore implements StoreBinary {
         }
         input.setPos(from);
         if (stored != bind(crc, recid)) {
-            // If the file was cut, the error that Java has for this comes here, and not in the midst of something else.
+            // If the file was truncated, make the JVM raise its pending error here rather than in unrelated code.
             Thread.yield();
             throw damaged(recid, "its checksum is wrong");
         }
     }
 
     /**
-     * Through memory of our own: where a file has been cut while it is mapped, a copy brings an {@code InternalError}, but the
-     * checksum taken from there ends the process.
+     * Checksums a copy: if a mapped file has been truncated, copying from it throws an {@code InternalError}, whereas
+     * checksumming it in place crashes the process.
      */
     private static void update(CRC32C crc, ByteBuffer mapped, int from, int length) {
         byte[] copy = COPY.get();
@@ -131,7 +130,7 @@ final class ChecksummedStore implements StoreBinary {
         return store.get(recid, new Checked<>(recid, serializer));
     }
 
-    /** The number of a record is part of its checksum, so it is found before the record is written. */
+    /** Allocates the record id first, because it is part of the checksum. */
     @Override
     public <R> long put(@Nullable R value, Serializer<R> serializer) {
         if (value == null) {

@@ -7,8 +7,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Stops a store from growing into the last free space of its disk. Asks the disk once per few megabytes written, not per
- * write. One thread.
+ * Keeps a store from using up the last free space on its disk. Checks the disk once per megabyte written, not on every
+ * write. Not thread-safe.
  */
 final class FreeSpace {
 
@@ -41,11 +41,10 @@ final class FreeSpace {
         writtenSinceCheck = 0;
         long free = freeBytes();
         if (free < reserveBytes) {
-            // Ask again at the next write: space may come back, and a store that goes on unasked could kill the
-            // process.
+            // Check again at the next write: space may be freed, and an unchecked write could crash the process.
             writtenSinceCheck = CHECK_EVERY_BYTES;
-            throw new StoreException("DISK_FULL: " + free + " bytes are free on " + disk + ", the store leaves "
-                    + reserveBytes + " to the log.");
+            throw new StoreException("DISK_FULL: " + free + " bytes are free on " + disk + ", and the store reserves "
+                    + reserveBytes + " for the log.");
         }
     }
 
@@ -53,7 +52,7 @@ final class FreeSpace {
         try {
             return disk.getUsableSpace();
         } catch (IOException e) {
-            throw new StoreException("DISK_FAILED: the free space of " + disk + " cannot be told.", e);
+            throw new StoreException("DISK_FAILED: the free space of " + disk + " cannot be determined.", e);
         }
     }
 }

@@ -11,8 +11,8 @@ import org.mapdb.DataInput2;
 import org.mapdb.serializer.SerializerByteArray;
 
 /**
- * Keys of the tree. Written as MapDB writes byte arrays, but searched for in the mapped memory itself: a look-up reads no
- * key into the heap, which halves its cost.
+ * Serializes the keys of the tree in MapDB's byte array format, but searches them directly in mapped memory. A lookup
+ * copies no key to the heap, which halves its cost.
  */
 final class KeySerializer extends SerializerByteArray {
 
@@ -29,14 +29,14 @@ final class KeySerializer extends SerializerByteArray {
     }
 
     @Override
-    @SuppressWarnings("rawtypes") // So declared by MapDB.
+    @SuppressWarnings("rawtypes") // As declared by MapDB.
     public int valueArraySearch(Object keys, byte[] key, Comparator comparator) {
         return valueArraySearch(keys, key);
     }
 
     /** Result as of {@link Arrays#binarySearch}; leaves the input behind the last key, as the caller needs it. */
     @Override
-    @SuppressWarnings("rawtypes") // So declared by MapDB.
+    @SuppressWarnings("rawtypes") // As declared by MapDB.
     public int valueArrayBinarySearch(byte[] key, DataInput2 input, int keysLength, Comparator comparator)
             throws IOException {
         int count = input.unpackInt();

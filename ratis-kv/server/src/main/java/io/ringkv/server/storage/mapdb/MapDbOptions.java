@@ -1,10 +1,11 @@
 package io.ringkv.server.storage.mapdb;
 
 /**
- * How the files of stores grow.
+ * Options for the growth of store files.
  *
- * @param growthBytes a file grows by so much at a time, and is mapped in pieces of this size; a power of two, 1 MiB or more.
- *     Too small: many mappings (the kernel allows about 65 000 per process). Too big: empty shards take that much disk.
+ * @param growthBytes a file grows by so much at a time, and is mapped in pieces of this size; a power of two, 1 MiB or
+ *     more. Too small: many mappings (the kernel allows about 65 000 per process). Too big: empty shards take that much
+ *     disk.
  * @param reserveBytes free space that growth of stores leaves on the disk, so that the Raft log can go on
  */
 public record MapDbOptions(int growthBytes, long reserveBytes) {

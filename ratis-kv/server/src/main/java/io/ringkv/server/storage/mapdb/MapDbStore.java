@@ -21,13 +21,13 @@ import org.slf4j.LoggerFactory;
  * A store in one memory-mapped MapDB file without write-ahead log.
  *
  * <p>The file is written in place and is torn after a crash; MapDB's own log would neither prevent that nor ever be
- * compacted. An interrupt during growth would close the file for everybody, so a writing thread's interrupt is held back
- * until it leaves. Growth writes zeros first and leaves a reserve, because a mapped page that the disk has no room for
- * kills the process.
+ * compacted. An interrupt during growth would close the file for all threads, so a writing thread's interrupt is
+ * deferred until the call returns. Growth writes zeros first and leaves a reserve, because a mapped page that the disk
+ * has no room for crashes the process.
  */
 final class MapDbStore implements ShardStore {
 
-    /** Records above this lie beside the tree. */
+    /** Larger records are stored outside the tree. */
     static final int MAX_INLINE_BYTES = 1024;
 
     private static final Logger LOG = LoggerFactory.getLogger(MapDbStore.class);
@@ -39,7 +39,7 @@ final class MapDbStore implements ShardStore {
     private final DB db;
     private final BTreeMap<byte[], Object> tree;
     private final StoreBinary nodes;
-    private final long rootPlace;
+    private final long rootRecid;
     private final KeySerializer keys;
     private final CellSerializer cells;
     private final BigRecords bigRecords;
@@ -58,7 +58,7 @@ final class MapDbStore implements ShardStore {
         this.db = db;
         this.tree = tree;
         this.nodes = (StoreBinary) db.getStore();
-        this.rootPlace = tree.getRootRecidRecid();
+        this.rootRecid = tree.getRootRecidRecid();
         this.keys = keys;
         this.cells = cells;
         this.bigRecords = new BigRecords(db.getStore());
@@ -73,7 +73,7 @@ final class MapDbStore implements ShardStore {
                 if (cell == null) {
                     return null;
                 }
-                byte[] record = cell instanceof Long place ? bigRecords.get(place, key) : (byte[]) cell;
+                byte[] record = cell instanceof Long slot ? bigRecords.get(slot, key) : (byte[]) cell;
                 if (record != null) {
                     return record;
                 }
@@ -81,11 +81,11 @@ final class MapDbStore implements ShardStore {
         } catch (DBException | IllegalAccessError e) {
             throw failed("reading", e);
         }
-        throw new StoreException("A big record of " + file + " belongs to another key than the tree says.");
+        throw new StoreException("A big record in " + file + " does not belong to the key that points to it.");
     }
 
     private @Nullable Object find(byte[] key) {
-        return TreeLookup.find(nodes, rootPlace, keys, cells, key);
+        return TreeLookup.find(nodes, rootRecid, keys, cells, key);
     }
 
     @Override
@@ -95,8 +95,8 @@ final class MapDbStore implements ShardStore {
         try {
             if (record.length > MAX_INLINE_BYTES) {
                 putBig(key, record);
-            } else if (tree.put(key, record) instanceof Long place) {
-                bigRecords.free(place);
+            } else if (tree.put(key, record) instanceof Long slot) {
+                bigRecords.free(slot);
             }
         } catch (DBException | IllegalAccessError e) {
             throw failed("writing", e);
@@ -106,8 +106,8 @@ final class MapDbStore implements ShardStore {
     }
 
     private void putBig(byte[] key, byte[] record) {
-        if (find(key) instanceof Long place) {
-            bigRecords.replace(place, key, record);
+        if (find(key) instanceof Long slot) {
+            bigRecords.replace(slot, key, record);
         } else {
             tree.put(key, bigRecords.add(key, record));
         }
@@ -118,8 +118,8 @@ final class MapDbStore implements ShardStore {
         boolean interrupted = Thread.interrupted();
         try {
             Object cell = tree.remove(key);
-            if (cell instanceof Long place) {
-                bigRecords.free(place);
+            if (cell instanceof Long slot) {
+                bigRecords.free(slot);
             }
             if (cell != null) {
                 removed++;
@@ -220,8 +220,8 @@ final class MapDbStore implements ShardStore {
 
         /** The record; when it moved after its node was read, as it is now; null when the key is gone. */
         private byte @Nullable [] recordOf(byte[] entryKey, Object cell) {
-            if (cell instanceof Long place) {
-                byte[] found = bigRecords.get(place, entryKey);
+            if (cell instanceof Long slot) {
+                byte[] found = bigRecords.get(slot, entryKey);
                 return found != null ? found : get(entryKey);
             }
             return (byte[]) cell;

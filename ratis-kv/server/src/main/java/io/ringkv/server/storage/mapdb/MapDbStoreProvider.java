@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes stores in MapDB files. Thread-safe.
+ * Creates stores in MapDB files. Thread-safe.
  *
- * <p>MapDB's own file lock is off: the data directory has one, and MapDB keeps its lock when opening a file fails. Unmapping
- * at close is on, so that deleted files give their space back at once; readers must be gone by then.
+ * <p>MapDB's own file lock is off: the data directory has one, and MapDB keeps its lock when opening a file fails.
+ * Unmapping at close is on, so that deleted files give their space back at once; readers must be gone by then.
  */
 public final class MapDbStoreProvider implements StoreProvider {
 
@@ -76,7 +76,7 @@ public final class MapDbStoreProvider implements StoreProvider {
         }
     }
 
-    /** What {@code DBMaker} would make, but for the checksums. */
+    /** Opens the file as {@code DBMaker} would, but with record checksums. */
     private static DB open(Path file, MapDbOptions options) {
         String name = file.toFile().getPath();
         VolumeFactory mapped = new MappedFileVol.MappedFileFactory(true, false);

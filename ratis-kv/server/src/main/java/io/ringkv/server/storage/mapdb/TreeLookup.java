@@ -43,9 +43,9 @@ final class TreeLookup implements StoreBinaryGetLong {
 
     /** The cell under the key, or null. */
     static @Nullable Object find(
-            StoreBinary store, long rootPlace, KeySerializer keys, CellSerializer cells, byte[] key) {
+            StoreBinary store, long rootRecid, KeySerializer keys, CellSerializer cells, byte[] key) {
         TreeLookup lookup = new TreeLookup(keys, cells, key);
-        Long root = ((Store) store).get(rootPlace, Serializer.RECID);
+        Long root = ((Store) store).get(rootRecid, Serializer.RECID);
         if (root == null) {
             throw new DBException.DataCorruption("the tree has no root");
         }

@@ -1,4 +1,7 @@
-/** The store on MapDB: the only place that knows it. Its files are caches, never the truth. */
+/**
+ * The MapDB implementation of the store, and the only package that uses MapDB. Its files are caches, never the source
+ * of truth.
+ */
 @NullMarked
 package io.ringkv.server.storage.mapdb;
 

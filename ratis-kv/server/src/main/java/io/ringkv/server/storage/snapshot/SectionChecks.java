@@ -4,7 +4,7 @@ import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.MalformedBytesException;
 import java.util.Arrays;
 
-/** Compares what the frames of a file say of themselves and of each other, in file order. One thread, one file. */
+/** Checks the frames of a snapshot file for consistency, in file order. An instance serves one thread and one file. */
 final class SectionChecks {
 
     private final SnapshotTrailer trailer;
@@ -28,7 +28,7 @@ final class SectionChecks {
             beginSection(frame, position);
         }
         if (frame.chunk() != nextChunk++) {
-            throw new MalformedBytesException("chunk " + frame.chunk() + " stands out of order");
+            throw new MalformedBytesException("chunk " + frame.chunk() + " is out of order");
         }
         if (frame.isEnd()) {
             ByteReader totals = frame.payload();
@@ -46,7 +46,7 @@ final class SectionChecks {
 
     private void beginSection(SnapshotFrame frame, long position) {
         if (!ended || frame.section() <= section) {
-            throw new MalformedBytesException("section " + frame.section() + " stands out of order");
+            throw new MalformedBytesException("section " + frame.section() + " is out of order");
         }
         boolean known = frame.section() <= SnapshotFormat.INDEX;
         if (!known && frame.isRequired()) {
@@ -66,7 +66,7 @@ final class SectionChecks {
     /** Refuses a key that is not above the one before. */
     void ascends(byte[] key) {
         if (key.length == 0 || Arrays.compareUnsigned(lastKey, key) >= 0) {
-            throw new MalformedBytesException("keys do not ascend");
+            throw new MalformedBytesException("keys are not in ascending order");
         }
         lastKey = key;
     }

@@ -9,13 +9,13 @@ import java.util.zip.CRC32C;
 /** Writes sections as runs of checksummed chunks. Items are never split between chunks. One thread. */
 final class SectionWriter {
 
-    /** What is written is forced to disk bit by bit: all at once it would hold up the logs, which wait for the same disk. */
+    /** The file is fsynced incrementally: one large fsync would delay the Raft logs on the same disk. */
     private static final long BYTES_PER_FORCE = 16L << 20;
 
     private final FileChannel channel;
     private final CRC32C bodyCrc = new CRC32C();
 
-    /** The chunk at hand: its frame, then its payload. */
+    /** The current chunk: its frame, then its payload. */
     private final ByteWriter chunk = new ByteWriter(SnapshotFormat.CHUNK_BYTES + (SnapshotFormat.CHUNK_BYTES >> 2));
 
     private long position;
@@ -48,7 +48,7 @@ final class SectionWriter {
         beginChunk();
     }
 
-    /** Where the bytes of the item at hand go. */
+    /** The buffer for the current item. */
     ByteWriter writer() {
         return chunk;
     }

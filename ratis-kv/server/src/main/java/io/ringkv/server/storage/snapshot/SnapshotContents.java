@@ -6,15 +6,15 @@ import io.ringkv.server.shard.ShardMeta;
 import java.util.List;
 
 /**
- * A state as it was at one moment, to be written as a snapshot. The records come from a cursor beside it.
+ * A point-in-time state to be written as a snapshot. The records are supplied separately, by a cursor.
  *
- * @param header what the file says of itself
- * @param meta the shard's meta
- * @param sessions by ascending id, frozen
+ * @param header the file header
+ * @param meta the shard's metadata
+ * @param sessions frozen sessions, by ascending id
  * @param configuration the Raft configuration, opaque; empty when unknown
- * @param keys number of records there must be
- * @param dataBytes bytes of internal keys and records there must be
- * @param digest digest the state must have
+ * @param keys expected number of records
+ * @param dataBytes expected total size of internal keys and records
+ * @param digest expected digest of the state
  */
 public record SnapshotContents(
         SnapshotHeader header,

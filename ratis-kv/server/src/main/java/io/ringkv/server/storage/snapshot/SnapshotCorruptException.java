@@ -3,7 +3,10 @@ package io.ringkv.server.storage.snapshot;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A snapshot file is cut, damaged, or of another shard or release. Nothing of it may be used. */
+/**
+ * Thrown when a snapshot file is truncated or corrupt, or belongs to another shard or release. No part of it may be
+ * used.
+ */
 public final class SnapshotCorruptException extends IOException {
 
     private static final long serialVersionUID = 1L;
@@ -15,6 +18,6 @@ public final class SnapshotCorruptException extends IOException {
      */
     public SnapshotCorruptException(Path file, String fault) {
         super("SNAPSHOT_CORRUPT: The snapshot " + file + " cannot be used: " + fault
-                + ". Keep it for study; an older one, or another replica, is used.");
+                + ". Keep it for analysis; an older snapshot or another replica is used instead.");
     }
 }

@@ -1,11 +1,11 @@
 package io.ringkv.server.storage.snapshot;
 
-/** Numbers of snapshot format 1. */
+/** Constants of snapshot format 1. */
 final class SnapshotFormat {
 
     static final int FORMAT = 1;
 
-    /** "RKSNAP" and a line end that careless copying would change. */
+    /** "RKSNAP" followed by CR LF, which a text-mode copy would change. */
     static final long MAGIC = 0x524b534e41500d0aL;
 
     /** "RKSNAEND". */
@@ -45,7 +45,7 @@ final class SnapshotFormat {
 
     private SnapshotFormat() {}
 
-    /** Whether a release without this section may read the file nevertheless. */
+    /** Whether a reader must know this section in order to use the file. */
     static boolean isRequired(int section) {
         return section == META || section == SESSIONS || section == DATA;
     }

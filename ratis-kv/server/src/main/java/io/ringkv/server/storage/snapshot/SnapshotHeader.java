@@ -12,11 +12,11 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * What a snapshot says of itself, readable without the rest.
+ * The header of a snapshot file, which can be read without the rest.
  *
  * @param lineage identity of the shard that survives splits and restores; unique over all clusters
  * @param shard number of the shard
- * @param incarnation which life of the shard
+ * @param incarnation the shard's incarnation
  * @param range tokens the shard was responsible for
  * @param rangeEpoch epoch of the range
  * @param replicaEpoch epoch of the replicas
@@ -49,7 +49,7 @@ public record SnapshotHeader(
                 meta.revision());
     }
 
-    /** Whether the meta in the file is the one the header speaks of. */
+    /** Whether the metadata in the file matches this header. */
     boolean agreesWith(ShardMeta meta) {
         return equals(of(meta, position));
     }
@@ -84,12 +84,12 @@ public record SnapshotHeader(
     static SnapshotHeader decode(byte[] bytes) {
         ByteReader in = new ByteReader(bytes);
         if (in.readLong() != SnapshotFormat.MAGIC) {
-            throw new IllegalArgumentException("it does not begin like a snapshot");
+            throw new IllegalArgumentException("it does not start with the magic number of a snapshot");
         }
         int format = in.readInt();
         int length = in.readInt();
         if (format != SnapshotFormat.FORMAT || length != SnapshotFormat.HEADER_BYTES) {
-            throw new IllegalArgumentException("it is of format " + format + " (known: " + SnapshotFormat.FORMAT + ")");
+            throw new IllegalArgumentException("it has format " + format + " (known: " + SnapshotFormat.FORMAT + ")");
         }
         if (new ByteReader(bytes, SnapshotFormat.HEADER_BYTES - Integer.BYTES, Integer.BYTES).readInt() != crc(bytes)) {
             throw new IllegalArgumentException("the checksum of its header does not match");
@@ -103,7 +103,7 @@ public record SnapshotHeader(
         int level = in.readInt();
         if (level > LogFormat.HIGHEST_LEVEL || level < LogFormat.LOWEST_LEVEL) {
             throw new IllegalArgumentException(
-                    "it is of level " + level + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")");
+                    "it has level " + level + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")");
         }
         if (in.readInt() != 0) {
             throw new IllegalArgumentException("its header has unknown flags");

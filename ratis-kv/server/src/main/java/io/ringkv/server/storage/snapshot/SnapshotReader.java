@@ -16,8 +16,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a snapshot, trusting nothing: every byte is covered by a checksum, every length is bounded, every count is compared,
- * order is checked. Any doubt is a {@link SnapshotCorruptException} and the file must not be used. One thread.
+ * Reads and validates a snapshot: every byte is covered by a checksum, every length is bounded, and counts and order
+ * are checked. Any violation throws {@link SnapshotCorruptException}, and the file must then not be used. Not
+ * thread-safe.
  */
 public final class SnapshotReader implements Closeable {
 
@@ -61,7 +62,7 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    /** What the file says of itself. */
+    /** The file's header. */
     public SnapshotHeader header() {
         return header;
     }
@@ -180,7 +181,7 @@ public final class SnapshotReader implements Closeable {
             case SnapshotFormat.META -> {
                 ShardMeta meta = ShardMetaCodec.decode(in);
                 if (!header.agreesWith(meta)) {
-                    throw new MalformedBytesException("the meta is not that of the header");
+                    throw new MalformedBytesException("the shard metadata does not match the header");
                 }
                 visitor.meta(meta);
             }
@@ -210,7 +211,7 @@ public final class SnapshotReader implements Closeable {
 
     private SnapshotFrame readFrame(long position, long end) throws IOException {
         if (end - position < SnapshotFormat.FRAME_BYTES) {
-            throw corrupt("at byte " + position + ": the frame of a chunk is cut");
+            throw corrupt("at byte " + position + ": the frame of a chunk is truncated");
         }
         buffer.clear().limit(SnapshotFormat.FRAME_BYTES);
         fill(position);

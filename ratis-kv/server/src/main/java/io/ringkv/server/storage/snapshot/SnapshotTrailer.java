@@ -6,7 +6,7 @@ import io.ringkv.server.shard.Digest;
 import java.util.zip.CRC32C;
 
 /**
- * The end of a snapshot: proves that the file is whole.
+ * The trailer of a snapshot file, which proves that the file is complete.
  *
  * @param fileBytes length of the file, this trailer included
  * @param indexOffset where the section with the chunk index starts
@@ -47,7 +47,7 @@ record SnapshotTrailer(
     static SnapshotTrailer decode(byte[] bytes) {
         ByteReader in = new ByteReader(bytes);
         if (in.readLong() != SnapshotFormat.END_MAGIC || in.readInt() != SnapshotFormat.TRAILER_BYTES) {
-            throw new IllegalArgumentException("it does not end like a snapshot");
+            throw new IllegalArgumentException("it does not end with a snapshot trailer");
         }
         if (new ByteReader(bytes, bytes.length - Integer.BYTES, Integer.BYTES).readInt() != crc(bytes)) {
             throw new IllegalArgumentException("the checksum of its trailer does not match");

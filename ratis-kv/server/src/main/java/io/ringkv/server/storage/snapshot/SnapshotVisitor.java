@@ -4,8 +4,8 @@ import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.shard.ShardMeta;
 
 /**
- * Takes what a snapshot holds, in this order, while it is being read. What was taken may be used only if reading ends
- * without an exception.
+ * Receives the contents of a snapshot as it is read, in the order of the methods below. The contents may be used only
+ * if reading ends without an exception.
  */
 public interface SnapshotVisitor {
     /** The shard's meta; once. */

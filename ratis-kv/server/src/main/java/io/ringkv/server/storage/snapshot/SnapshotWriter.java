@@ -20,8 +20,8 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
 /**
- * Writes a snapshot: streams everything once, recomputes counts and digest on the way, and lets the file appear under its
- * name only when it is whole and durable. One thread, a background one.
+ * Writes a snapshot in one pass, recomputing counts and digest on the way. The file gets its final name only once it is
+ * complete and durable. Used by one background thread.
  */
 public final class SnapshotWriter {
 
@@ -35,7 +35,9 @@ public final class SnapshotWriter {
     private long indexedUpTo;
     private long dataBytes;
 
-    /** @param cancelled asked once per chunk; when it says yes, writing ends without a file */
+    /**
+     * @param cancelled checked once per chunk; if it returns true, writing stops and leaves no file
+     */
     public SnapshotWriter(SnapshotContents contents, BooleanSupplier cancelled) {
         this.contents = contents;
         this.cancelled = cancelled;
@@ -47,8 +49,8 @@ public final class SnapshotWriter {
      * @param records before the first record
      * @param file final name; beside it a temporary file exists meanwhile
      * @return its length
-     * @throws StateDamagedException if the records are not those that the counts and the digest speak of
-     * @throws CancellationException if it was told to stop
+     * @throws StateDamagedException if the records do not match the expected counts and digest
+     * @throws CancellationException if it was cancelled
      */
     public long write(StoreCursor records, Path file) throws IOException, StateDamagedException {
         Path temporary = DurableFiles.temporary(file);
@@ -138,13 +140,13 @@ public final class SnapshotWriter {
         return out.end();
     }
 
-    /** The index is kept in memory until the end: with long keys one for each chunk would be large. */
+    /** The index stays in memory until the end, so with long keys not every chunk is indexed. */
     private boolean isWorthIndexing(byte[] key, long position) {
         return indexEntries == 0 || position - indexedUpTo >= (long) key.length * BYTES_PER_INDEX_BYTE;
     }
 
     private void writeIndex(SectionWriter out) throws IOException {
-        // Chunks of the index are cut anywhere between entries by reading back what was gathered.
+        // Read the collected entries back, so that index chunks can end between any two entries.
         ByteReader in = new ByteReader(index.array(), 0, index.size());
         out.begin(SnapshotFormat.INDEX);
         for (long i = 0; i < indexEntries; i++) {
@@ -159,17 +161,17 @@ public final class SnapshotWriter {
     private void check(long keys, Digest recomputed) throws StateDamagedException {
         if (keys != contents.keys() || dataBytes != contents.dataBytes()) {
             throw new StateDamagedException("STORE_CORRUPT: the store holds " + keys + " records of " + dataBytes
-                    + " bytes, and " + contents.keys() + " of " + contents.dataBytes() + " were put into it");
+                    + " bytes, but " + contents.keys() + " of " + contents.dataBytes() + " were written to it");
         }
         if (!recomputed.equals(contents.digest())) {
             throw new StateDamagedException("STORE_CORRUPT: the store's contents have the digest " + recomputed
-                    + ", and what was put into it has " + contents.digest());
+                    + ", but the data written to it has " + contents.digest());
         }
     }
 
     private void stopIfCancelled() {
         if (cancelled.getAsBoolean()) {
-            throw new CancellationException("The snapshot is no longer wanted.");
+            throw new CancellationException("The snapshot was cancelled.");
         }
     }
 }

@@ -1,8 +1,8 @@
 package io.ringkv.server.storage.snapshot;
 
 /**
- * What the store holds is not what was put into it: counts or digest of what streams into a snapshot differ from those that
- * were kept while applying. The replica is damaged and must be rebuilt.
+ * Thrown when the counts or digest of the records streamed into a snapshot differ from those maintained while applying.
+ * The store is corrupt and the replica must be rebuilt.
  */
 public final class StateDamagedException extends Exception {
 

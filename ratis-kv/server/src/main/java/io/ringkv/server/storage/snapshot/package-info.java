@@ -1,6 +1,6 @@
 /**
- * Snapshot files: a format of our own, checksummed throughout, so that no other library's file format is ever trusted with
- * the truth and storage engines can change. Byte by byte in docs/formats.md.
+ * Snapshot files. They use RingKV's own fully checksummed format, so that durable state never depends on a library's
+ * file format and the storage engine can be replaced. The format is specified in docs/formats.md.
  */
 @NullMarked
 package io.ringkv.server.storage.snapshot;

@@ -17,28 +17,28 @@ class FenceQuorumCheckTest {
     /** The fear: 3 is removed, and 2, whose disk hangs, is needed for every write from then on. */
     @Test
     void waitsForWhoAnswersAndTakesNothing() {
-        assertThat(isWithMost(7, 100, Set.of(1L, 2L), 99, 100)).isFalse();
-        assertThat(isWithMost(7, 5_000, Set.of(1L, 2L), 99, 5_000)).isFalse();
+        assertThat(hasQuorum(7, 100, Set.of(1L, 2L), 99, 100)).isFalse();
+        assertThat(hasQuorum(7, 5_000, Set.of(1L, 2L), 99, 5_000)).isFalse();
 
         // Others have written meanwhile; that is not waited for.
-        assertThat(isWithMost(7, 9_000, Set.of(1L, 2L), 100, 9_000)).isTrue();
+        assertThat(hasQuorum(7, 9_000, Set.of(1L, 2L), 100, 9_000)).isTrue();
     }
 
     @Test
     void needsNoMoreThanAMajority() {
-        assertThat(isWithMost(7, 100, Set.of(1L, 2L, 3L), 99, 100)).isTrue();
-        assertThat(isWithMost(7, 100, Set.of(1L), 0, 0)).isTrue();
+        assertThat(hasQuorum(7, 100, Set.of(1L, 2L, 3L), 99, 100)).isTrue();
+        assertThat(hasQuorum(7, 100, Set.of(1L), 0, 0)).isTrue();
     }
 
     @Test
     void beginsAnewWithEachRemoval() {
-        assertThat(isWithMost(7, 100, Set.of(1L, 2L), 99, 100)).isFalse();
-        assertThat(isWithMost(9, 200, Set.of(1L, 2L), 150, 200)).isFalse();
+        assertThat(hasQuorum(7, 100, Set.of(1L, 2L), 99, 100)).isFalse();
+        assertThat(hasQuorum(9, 200, Set.of(1L, 2L), 150, 200)).isFalse();
     }
 
-    private boolean isWithMost(long epoch, long committed, Set<Long> remaining, long secondHas, long thirdHas) {
+    private boolean hasQuorum(long epoch, long committed, Set<Long> remaining, long secondHas, long thirdHas) {
         List<FollowerProgress> followers =
                 List.of(new FollowerProgress(2, secondHas, 0), new FollowerProgress(3, thirdHas, 0));
-        return spread.isWithMost(GROUP, epoch, committed, 1, remaining, followers);
+        return spread.hasQuorum(GROUP, epoch, committed, 1, remaining, followers);
     }
 }

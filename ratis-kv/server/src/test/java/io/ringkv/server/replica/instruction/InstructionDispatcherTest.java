@@ -28,7 +28,7 @@ final class InstructionDispatcherTest {
             if (tries.incrementAndGet() == 1) {
                 throw new OutOfMemoryError("Cannot reserve 1048576 bytes of direct buffer memory");
             }
-            return InstructionAction.OBEYED;
+            return InstructionAction.EXECUTED;
         };
         InstructionDispatcher desk = deskOf(directory, action);
 
@@ -44,7 +44,7 @@ final class InstructionDispatcherTest {
         CompletableFuture<Boolean> first = new CompletableFuture<>();
         AtomicInteger tries = new AtomicInteger();
         InstructionDispatcher desk =
-                deskOf(directory, order -> tries.incrementAndGet() == 1 ? first : InstructionAction.OBEYED);
+                deskOf(directory, order -> tries.incrementAndGet() == 1 ? first : InstructionAction.EXECUTED);
         Instruction ofAnotherGroup = Hosts.instruction(2, 1)
                 .setCreate(CreateReplica.getDefaultInstance())
                 .build();

@@ -231,7 +231,7 @@ class SnapshotFileTest {
         assertThatThrownBy(() -> SnapshotReader.open(file))
                 .isInstanceOf(SnapshotCorruptException.class)
                 .hasMessageStartingWith("SNAPSHOT_CORRUPT: The snapshot " + file)
-                .hasMessageContaining("does not begin like a snapshot");
+                .hasMessageContaining("does not start with the magic number of a snapshot");
     }
 
     @Test
