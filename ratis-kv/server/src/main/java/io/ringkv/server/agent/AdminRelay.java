@@ -21,8 +21,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /**
- * Passes what operators ask on to the managers this server knows, so that any address of the cluster will do. One that does
- * not answer, or has no leader, is left for the next; a refusal is passed back. Safe for use by any thread.
+ * Forwards admin requests to the managers that this server knows, so that operators can use any address of the cluster.
+ * If a manager does not answer or has no leader, the next one is tried; a rejection is passed back. Thread-safe.
  */
 public final class AdminRelay extends AdminGrpc.AdminImplBase {
 
@@ -59,12 +59,12 @@ public final class AdminRelay extends AdminGrpc.AdminImplBase {
         Unary.answer(relay(request.getLocal(), manager -> Unary.call(manager::ask, request)), reply);
     }
 
-    /** What one manager may have done, the refusal of another does not undo. */
+    /** If one manager may have made the change, a rejection by another does not make the outcome definite. */
     private static CompletionStage<ChangeReply> failed(Throwable failure, boolean isInDoubt) {
         return CompletableFuture.failedFuture(
                 isInDoubt
                         ? new RingKvException(
-                                ErrorCode.OUTCOME_UNKNOWN, "A manager has the change and did not answer", failure)
+                                ErrorCode.OUTCOME_UNKNOWN, "A manager received the change but did not answer", failure)
                         : failure);
     }
 
@@ -95,14 +95,14 @@ public final class AdminRelay extends AdminGrpc.AdminImplBase {
                         return CompletableFuture.completedFuture(reply);
                     }
                     RingKvException reason = FailureStatus.toException(failure);
-                    return mayKnowBetter(reason.family())
+                    return shouldTryNext(reason.family())
                             ? ask(managers, question, reason)
                             : CompletableFuture.failedFuture(reason);
                 })
                 .thenCompose(next -> next);
     }
 
-    private static boolean mayKnowBetter(ErrorFamily family) {
+    private static boolean shouldTryNext(ErrorFamily family) {
         return switch (family) {
             case UNAVAILABLE, NOT_LEADER, OVERLOADED, OUTCOME_UNKNOWN -> true;
             case OK, INVALID_ARGUMENT, NOT_FOUND, CONDITION_FAILED, STALE, READ_ONLY, FORBIDDEN, INTERNAL -> false;

@@ -6,9 +6,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who a server says it is.
+ * The identity that a server presents to the manager.
  *
- * @param record id, addresses, zone, and the wanted label, which may be empty; the state is ignored
+ * @param record id, addresses, zone, and the requested label, which may be empty; the state is ignored
  * @param cluster the cluster it belongs to, from its data directory; null if it never joined one
  * @param bootId random per start of the process
  * @param version version of the software

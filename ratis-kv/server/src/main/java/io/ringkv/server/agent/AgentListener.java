@@ -4,7 +4,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ServerRecord;
 
-/** What the owner of a {@link ManagerAgent} is told. Called on the agent's thread; may write to disk. */
+/** Callbacks to the owner of a {@link ManagerAgent}. Called on the agent's thread; they may write to disk. */
 public interface AgentListener {
 
     /**
@@ -15,6 +15,6 @@ public interface AgentListener {
      */
     void joined(ClusterId cluster, ServerRecord server);
 
-    /** The cluster does not want this server, for a reason that waiting does not change. The agent has stopped. */
+    /** The cluster has permanently rejected this server, and the agent has stopped. */
     void refused(RingKvException reason);
 }

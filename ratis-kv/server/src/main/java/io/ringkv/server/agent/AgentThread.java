@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread of an agent, with at most one planned step. What goes wrong in one action is logged and does not end the
- * others. Safe for use by any thread, but {@link #plan}, which belongs to the thread itself.
+ * The single thread of an agent, with at most one scheduled step. An exception in one action is logged and does not
+ * affect the others. Thread-safe, except for {@link #plan}, which must be called on the thread itself.
  */
 final class AgentThread implements Executor, AutoCloseable {
 
@@ -41,12 +41,12 @@ final class AgentThread implements Executor, AutoCloseable {
         }
     }
 
-    /** Runs an action again and again. */
+    /** Runs an action periodically. */
     void repeat(Runnable action, long millis) {
         ScheduledFuture<?> unused = thread.scheduleWithFixedDelay(guarded(action), 0, millis, TimeUnit.MILLISECONDS);
     }
 
-    /** Plans the next step, in the place of the one that was planned before. */
+    /** Schedules the next step, replacing the one scheduled before. */
     void plan(Runnable step, long waitMillis) {
         if (planned != null) {
             planned.cancel(false);

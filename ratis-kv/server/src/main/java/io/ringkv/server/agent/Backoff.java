@@ -1,6 +1,6 @@
 package io.ringkv.server.agent;
 
-/** Growing waits after failures in a row. Pure; belongs to the agent's thread. */
+/** Exponential backoff after consecutive failures. Confined to the agent's thread. */
 final class Backoff {
 
     private final long minMillis;
@@ -20,7 +20,7 @@ final class Backoff {
         return wait;
     }
 
-    /** It went well. */
+    /** Resets the backoff. */
     void succeeded() {
         nextMillis = minMillis;
     }

@@ -5,17 +5,17 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How fast a disk fills: its free space now compared with that of up to an hour ago. Logs that are cut and snapshots that are
- * replaced make it go up and down, so a few minutes say nothing. Pure but for its own state; used by one thread.
+ * Estimates how fast a disk is filling by comparing its free space with that of up to an hour ago. Log truncation and
+ * snapshot replacement make the free space fluctuate, so a few minutes are not enough. Does no I/O; not thread-safe.
  */
 final class DiskTrend {
-    /** Time between two looks that are kept. */
+    /** Interval between retained samples. */
     static final long SAMPLE_MILLIS = 60_000;
 
-    /** Looks that are kept: an hour. */
+    /** Number of retained samples: one hour. */
     static final int SAMPLES_MAX = 60;
 
-    /** Nothing is said before there are so many. */
+    /** Number of samples needed for an estimate. */
     static final int SAMPLES_MIN = 10;
 
     private static final long MILLIS_PER_SECOND = 1_000;
@@ -24,8 +24,8 @@ final class DiskTrend {
 
     private final Deque<Sample> samples = new ArrayDeque<>();
 
-    /** Takes a look in, if the last one was long enough ago. */
-    void look(long nowMillis, long freeBytes) {
+    /** Records a sample, unless the previous one is too recent. */
+    void sample(long nowMillis, long freeBytes) {
         Sample newest = samples.peekLast();
         if (newest != null && nowMillis - newest.atMillis() < SAMPLE_MILLIS) {
             return;
@@ -36,7 +36,7 @@ final class DiskTrend {
         }
     }
 
-    /** Seconds until nothing is free, at the pace seen; null if it does not fill, or was not watched for long enough. */
+    /** Seconds until the disk is full at the observed rate; null if it is not filling or there are too few samples. */
     @Nullable
     Long fullInSeconds() {
         Sample oldest = samples.peekFirst();

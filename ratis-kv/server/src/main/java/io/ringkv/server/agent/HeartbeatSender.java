@@ -26,28 +26,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The conversation of a server with the manager. It goes through three phases, and back when it must:
+ * Registers a server with the manager and sends its heartbeats. It moves through three phases, and falls back to an
+ * earlier one when necessary:
  *
  * <ul>
- *   <li><em>seeking</em>: ask any known process for the shard map, which names the managers;
- *   <li><em>joining</em>: register, at whoever leads;
- *   <li><em>reporting</em>: heartbeats, with instructions in the replies.
+ *   <li><em>seeking</em>: ask any known process for the shard map, which lists the managers;
+ *   <li><em>joining</em>: register with the leading manager;
+ *   <li><em>reporting</em>: send heartbeats, whose replies carry instructions.
  * </ul>
  *
- * <p>A manager that does not answer, or does not lead, is left for the next one. One call is under way at a time; each ends
- * by planning the next step. Belongs to the agent's thread.
+ * <p>If a manager does not answer or does not lead, the next one is tried. One call is in flight at a time, and each
+ * ends by scheduling the next step. Confined to the agent's thread.
  */
 final class HeartbeatSender {
 
     private static final Logger LOG = LoggerFactory.getLogger(HeartbeatSender.class);
 
-    /** Reports in a hurry after there was something to do. */
-    private static final int HURRIED_REPORTS = 20;
+    /** Number of heartbeats sent at the fast interval after an instruction. */
+    private static final int FAST_HEARTBEATS = 20;
 
-    /** More redirects in a row come from managers that do not agree yet on who leads. */
+    /** More consecutive redirects mean that the managers do not yet agree on their leader. */
     private static final int REDIRECTS_MAX = 3;
 
-    /** Rounds end two seconds after each other in the end. */
+    /** At the maximum backoff, rounds are two seconds apart. */
     private static final int ROUNDS_PER_WARNING = 30;
 
     private enum Phase {
@@ -63,7 +64,7 @@ final class HeartbeatSender {
     private final AgentListener listener;
     private final AgentThread thread;
     private final ManagerCalls calls;
-    private final ManagerLocator book;
+    private final ManagerLocator locator;
     private final ServerReports reports;
     private final LongConsumer ringEpochHeard;
     private final Backoff backoff;
@@ -74,11 +75,13 @@ final class HeartbeatSender {
     private boolean isCalling;
     private boolean isStopping;
     private int asked;
-    private int fruitlessRounds;
+    private int failedRounds;
     private int redirects;
-    private int hurried;
+    private int fastHeartbeatsLeft;
 
-    /** @param ringEpochHeard is told the ring epoch with each answer of the manager */
+    /**
+     * @param ringEpochHeard receives the ring epoch of each manager reply
+     */
     HeartbeatSender(
             AgentSettings settings,
             @Nullable ClusterId cluster,
@@ -87,7 +90,7 @@ final class HeartbeatSender {
             AgentListener listener,
             AgentThread thread,
             ManagerCalls calls,
-            ManagerLocator book,
+            ManagerLocator locator,
             ServerReports reports,
             LongConsumer ringEpochHeard) {
         this.settings = settings;
@@ -97,7 +100,7 @@ final class HeartbeatSender {
         this.listener = listener;
         this.thread = thread;
         this.calls = calls;
-        this.book = book;
+        this.locator = locator;
         this.reports = reports;
         this.ringEpochHeard = ringEpochHeard;
         this.backoff = new Backoff(settings.retryMinMillis(), settings.retryMaxMillis());
@@ -109,15 +112,15 @@ final class HeartbeatSender {
         return cluster;
     }
 
-    /** Begins, or goes on at once. */
+    /** Starts, or continues immediately. */
     void start() {
         plan(0);
     }
 
-    /** The shard map is another one: perhaps there is something to do, or at last somebody to join. */
+    /** Reacts to a new shard map, which may bring instructions or name a manager to join. */
     void mapChanged() {
         if (phase == Phase.REPORTING) {
-            hurried = Math.max(hurried, 2);
+            fastHeartbeatsLeft = Math.max(fastHeartbeatsLeft, 2);
             plan(0);
         } else if (phase == Phase.SEEKING) {
             asked = 0;
@@ -125,10 +128,10 @@ final class HeartbeatSender {
         }
     }
 
-    /** Says once more what there is, and that this is about the last time. Completes in any case. */
+    /** Sends a final heartbeat that announces the shutdown. The future completes even if the call fails. */
     CompletableFuture<Void> announceStop() {
         isStopping = true;
-        HostPort manager = book.reportTo();
+        HostPort manager = locator.reportTo();
         if (phase != Phase.REPORTING || manager == null || cluster == null) {
             return CompletableFuture.completedFuture(null);
         }
@@ -147,13 +150,13 @@ final class HeartbeatSender {
                 case STOPPED -> LOG.debug("event=agent-stopped");
             }
         } catch (RuntimeException | Error e) {
-            stumbled(e);
+            stepFailed(e);
         }
     }
 
     private void seek() {
-        List<HostPort> sources = book.sources();
-        if (book.knowsManagers() && asked == 0) {
+        List<HostPort> sources = locator.sources();
+        if (locator.knowsManagers() && asked == 0) {
             enter(Phase.JOINING);
         } else if (sources.isEmpty()) {
             plan(backoff.failed());
@@ -173,10 +176,10 @@ final class HeartbeatSender {
     private void found(GetShardMapReply reply) {
         ShardMap map = ShardMapMessages.fromMessage(reply.getShardMap());
         maps.publish(map);
-        // Perhaps this server knew a newer one.
-        maps.current().ifPresent(book::learn);
+        // This server may already know a newer map.
+        maps.current().ifPresent(locator::learn);
         asked = 0;
-        fruitlessRounds = 0;
+        failedRounds = 0;
         foreign = null;
         enter(Phase.JOINING);
     }
@@ -190,29 +193,28 @@ final class HeartbeatSender {
             plan(0);
             return;
         }
-        // Nobody helped in a whole round. One of another cluster is only a mistake beside others; alone it is the
-        // answer.
-        if (foreign != null && !book.knowsManagers()) {
+        // No source answered in a whole round. WRONG_CLUSTER is fatal only if no manager of our own cluster is known.
+        if (foreign != null && !locator.knowsManagers()) {
             refuse(foreign);
             return;
         }
-        if (++fruitlessRounds % ROUNDS_PER_WARNING == 0) {
+        if (++failedRounds % ROUNDS_PER_WARNING == 0) {
             LOG.warn(
-                    "event=manager-not-found asked={} last={} reason=\"{}\" advice=\"--join needs the address of any living"
-                            + " process of the cluster\"",
-                    book.sources(),
+                    "event=manager-not-found asked={} last={} reason=\"{}\" advice=\"--join needs the address"
+                            + " of any running process of the cluster\"",
+                    locator.sources(),
                     source,
                     failure.getMessage());
         }
         asked = 0;
         foreign = null;
-        phase = book.knowsManagers() ? Phase.JOINING : Phase.SEEKING;
+        phase = locator.knowsManagers() ? Phase.JOINING : Phase.SEEKING;
         // A manager that answers but has no cluster yet may have one any moment.
         plan(failure.code() == ErrorCode.NOT_BOOTSTRAPPED ? settings.retryMinMillis() : backoff.failed());
     }
 
     private void join() {
-        HostPort manager = book.reportTo();
+        HostPort manager = locator.reportTo();
         if (manager == null) {
             phase = Phase.SEEKING;
             plan(backoff.failed());
@@ -221,7 +223,7 @@ final class HeartbeatSender {
         call(
                 calls.register(manager, reports.registration(cluster)),
                 this::registered,
-                failure -> lost(manager, failure));
+                failure -> callFailed(manager, failure));
     }
 
     private void registered(RegisterReply reply) {
@@ -243,7 +245,7 @@ final class HeartbeatSender {
     }
 
     private void report() {
-        HostPort manager = book.reportTo();
+        HostPort manager = locator.reportTo();
         if (manager == null || cluster == null) {
             phase = Phase.SEEKING;
             plan(backoff.failed());
@@ -252,7 +254,7 @@ final class HeartbeatSender {
         call(
                 calls.heartbeat(manager, reports.heartbeat(cluster, isStopping)),
                 this::reported,
-                failure -> lost(manager, failure));
+                failure -> callFailed(manager, failure));
     }
 
     private void reported(HeartbeatReply reply) {
@@ -261,7 +263,7 @@ final class HeartbeatSender {
         } else if (reply.hasLeader()) {
             redirected(ShardMapMessages.fromMessage(reply.getLeader()));
         } else if (reply.getNotLeader()) {
-            book.next();
+            locator.next();
             plan(backoff.failed());
         } else {
             succeeded();
@@ -270,8 +272,9 @@ final class HeartbeatSender {
             for (Instruction instruction : reply.getInstructionsList()) {
                 host.obey(reply.getManagerTerm(), instruction);
             }
-            hurried = reply.getInstructionsCount() > 0 ? HURRIED_REPORTS : Math.max(0, hurried - 1);
-            plan(hurried > 0 ? settings.hurriedMillis() : settings.heartbeatMillis());
+            fastHeartbeatsLeft =
+                    reply.getInstructionsCount() > 0 ? FAST_HEARTBEATS : Math.max(0, fastHeartbeatsLeft - 1);
+            plan(fastHeartbeatsLeft > 0 ? settings.fastHeartbeatMillis() : settings.heartbeatMillis());
         }
     }
 
@@ -280,42 +283,42 @@ final class HeartbeatSender {
         redirects = 0;
     }
 
-    /** Another manager leads: go there at once, but not in circles. */
+    /** Follows a redirect to the leader immediately, but backs off if the redirects go in circles. */
     private void redirected(ManagerRecord leader) {
-        book.leaderIs(HostPort.parse(leader.peerAddress()));
+        locator.leaderIs(HostPort.parse(leader.peerAddress()));
         redirects++;
         plan(redirects <= REDIRECTS_MAX ? 0 : backoff.failed());
     }
 
-    /** The manager says no: for now, or for good. */
+    /** Handles a temporary or permanent rejection by the manager. */
     private void declined(RingKvException refusal) {
         if (refusal.code() == ErrorCode.SERVER_NOT_FOUND) {
             enter(Phase.JOINING);
-        } else if (isForGood(refusal)) {
+        } else if (isPermanent(refusal)) {
             refuse(refusal);
         } else {
             LOG.info("event=manager-declined reason=\"{}\"", refusal.getMessage());
-            turnAway();
+            tryNextManager();
         }
     }
 
-    private static boolean isForGood(RingKvException refusal) {
-        // The shard map of this cluster names only its own managers: a stranger has taken the address of one that is
-        // gone.
+    private static boolean isPermanent(RingKvException refusal) {
+        // The shard map lists only this cluster's managers, so WRONG_CLUSTER means that a foreign process has taken
+        // over a manager's address.
         return refusal.code() != ErrorCode.WRONG_CLUSTER
                 && (refusal.family() == ErrorFamily.FORBIDDEN
                         || refusal.family() == ErrorFamily.INVALID_ARGUMENT
                         || refusal.family() == ErrorFamily.CONDITION_FAILED);
     }
 
-    private void lost(HostPort manager, RingKvException failure) {
-        LOG.info("event=manager-silent manager={} reason=\"{}\"", manager, failure.getMessage());
-        turnAway();
+    private void callFailed(HostPort manager, RingKvException failure) {
+        LOG.info("event=manager-unresponsive manager={} reason=\"{}\"", manager, failure.getMessage());
+        tryNextManager();
     }
 
-    /** This manager is of no help: try the next one, and after a while look for others. */
-    private void turnAway() {
-        book.next();
+    /** Moves on to the next manager and, after repeated failures, goes back to seeking. */
+    private void tryNextManager() {
+        locator.next();
         long wait = backoff.failed();
         if (wait >= settings.retryMaxMillis()) {
             asked = 1;
@@ -330,8 +333,8 @@ final class HeartbeatSender {
         listener.refused(reason);
     }
 
-    /** A reply that makes no sense, or a failure of ours: either way the next attempt may do better. */
-    private void stumbled(Throwable failure) {
+    /** Handles an invalid reply or a local error by retrying later. */
+    private void stepFailed(Throwable failure) {
         LOG.error("event=agent-step-failed phase={}", phase, failure);
         plan(settings.retryMaxMillis());
     }
@@ -358,7 +361,7 @@ final class HeartbeatSender {
                     failed.accept(FailureStatus.toException(failure));
                 }
             } catch (RuntimeException | Error e) {
-                stumbled(e);
+                stepFailed(e);
             }
         }));
     }

@@ -21,38 +21,39 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one server in touch with the shard manager: finds it, joins, reports, passes instructions on, and keeps the shard map
- * current and remembered. Nothing else in the server ever waits for a manager; without one, everything goes on as it was.
+ * Connects a server to the shard manager: finds it, registers, sends heartbeats, passes on instructions, and keeps the
+ * shard map up to date and on disk. Nothing else in the server waits for a manager; without one, the server keeps
+ * serving unchanged.
  *
- * <p>Threading: everything happens on the agent's own thread; calls are asynchronous. Public methods may be called by any
- * thread.
+ * <p>Threading: all work runs on the agent's own thread, and calls are asynchronous. Public methods may be called from
+ * any thread.
  */
 public final class ManagerAgent implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerAgent.class);
     private static final int CHANNELS_MAX = 32;
-    private static final long TEND_MILLIS = 100;
+    private static final long WATCH_CHECK_MILLIS = 100;
 
     private final ShardMapPublisher maps;
     private final ShardMapFile file;
     private final AgentThread thread = new AgentThread("manager-agent");
     private final ChannelCache channels;
-    private final ManagerLocator book;
-    private final HeartbeatSender contact;
+    private final ManagerLocator locator;
+    private final HeartbeatSender heartbeats;
     private final ShardMapWatch watch;
-    private final Runnable onMap = this::mapNews;
+    private final Runnable onMap = this::onMapPublished;
     private long storedRingEpoch;
 
     /**
      * An agent that does nothing until {@link #start}.
      *
      * @param identity who this server is; no replica is created before its cluster is known
-     * @param host is told what to do, and asked what there is
-     * @param vitals are reported
-     * @param maps is kept current
+     * @param host executes instructions and supplies the replica reports
+     * @param vitals included in heartbeats
+     * @param maps receives each newer shard map
      * @param file where the newest map is kept over restarts
-     * @param peers what this server notices of others
-     * @param loops where connections live
+     * @param peers supplies this server's probe results
+     * @param loops event loops for the connections
      */
     public ManagerAgent(
             AgentSettings settings,
@@ -68,11 +69,11 @@ public final class ManagerAgent implements AutoCloseable {
         this.maps = maps;
         this.file = file;
         this.channels = new ChannelCache(loops, CHANNELS_MAX);
-        this.book = new ManagerLocator(
+        this.locator = new ManagerLocator(
                 settings.joinAddresses(),
                 HostPort.parse(identity.record().getClientAddress()),
                 Long.hashCode(identity.record().getServerId()));
-        this.contact = new HeartbeatSender(
+        this.heartbeats = new HeartbeatSender(
                 settings,
                 identity.cluster(),
                 host,
@@ -80,36 +81,36 @@ public final class ManagerAgent implements AutoCloseable {
                 listener,
                 thread,
                 new ManagerCalls(channels, settings.callTimeoutMillis()),
-                book,
+                locator,
                 new ServerReports(identity, host, vitals, maps, peers),
                 this::ringEpochHeard);
-        this.watch = new ShardMapWatch(settings, maps, channels, book::sources, this::cluster, thread, clock);
+        this.watch = new ShardMapWatch(settings, maps, channels, locator::sources, this::cluster, thread, clock);
     }
 
     /** Publishes the map that was stored last, if any, and begins to look for a manager. */
     public void start() {
         maps.addListener(onMap);
         thread.execute(() -> {
-            file.read().ifPresent(this::recall);
-            thread.repeat(watch::tend, TEND_MILLIS);
-            contact.start();
+            file.read().ifPresent(this::publishStored);
+            thread.repeat(watch::maintain, WATCH_CHECK_MILLIS);
+            heartbeats.start();
         });
     }
 
-    private void recall(ShardMap map) {
-        ClusterId cluster = contact.cluster();
+    private void publishStored(ShardMap map) {
+        ClusterId cluster = heartbeats.cluster();
         if (cluster == null || !cluster.equals(map.cluster())) {
             LOG.warn("event=shard-map-file-foreign cluster={} expected={}", map.cluster(), cluster);
             return;
         }
         storedRingEpoch = map.ringEpoch();
-        book.learn(map);
+        locator.learn(map);
         maps.publish(map);
     }
 
-    /** By its own identity, else by the map that was found with the first manager. */
+    /** The cluster from this server's identity or, before it has joined, from the first shard map found. */
     private @Nullable ClusterId cluster() {
-        ClusterId joined = contact.cluster();
+        ClusterId joined = heartbeats.cluster();
         return joined == null ? maps.current().map(ShardMap::cluster).orElse(null) : joined;
     }
 
@@ -117,8 +118,8 @@ public final class ManagerAgent implements AutoCloseable {
         watch.heardOf(ringEpoch);
     }
 
-    /** On the thread that brings the news. */
-    private void mapNews() {
+    /** Called on the thread that publishes the map. */
+    private void onMapPublished() {
         thread.execute(this::mapChanged);
     }
 
@@ -127,25 +128,25 @@ public final class ManagerAgent implements AutoCloseable {
         if (map == null || map.ringEpoch() <= storedRingEpoch) {
             return;
         }
-        book.learn(map);
+        locator.learn(map);
         try {
             file.write(map);
             storedRingEpoch = map.ringEpoch();
         } catch (IOException e) {
             LOG.warn("event=shard-map-not-stored ringEpoch={}", map.ringEpoch(), e);
         }
-        contact.mapChanged();
+        heartbeats.mapChanged();
     }
 
     /**
-     * Tells the manager, if it can be reached, that this server stops in good order.
+     * Tells the manager, if it is reachable, that this server is shutting down gracefully.
      *
-     * @param timeoutMillis how long to wait for that
+     * @param timeoutMillis how long to wait for the reply
      */
     public void announceStop(long timeoutMillis) {
         CompletableFuture<Void> told = new CompletableFuture<>();
         thread.execute(() -> {
-            CompletableFuture<Void> unused = contact.announceStop().thenAccept(told::complete);
+            CompletableFuture<Void> unused = heartbeats.announceStop().thenAccept(told::complete);
         });
         try {
             told.get(timeoutMillis, TimeUnit.MILLISECONDS);
@@ -156,14 +157,14 @@ public final class ManagerAgent implements AutoCloseable {
         }
     }
 
-    /** Client doors of the managers, that of the leader first if it is known. */
+    /** The managers' client addresses, the leader's first if it is known. */
     public CompletableFuture<List<HostPort>> managers() {
         CompletableFuture<List<HostPort>> answer = new CompletableFuture<>();
-        thread.execute(() -> answer.complete(book.managersLeaderFirst()));
+        thread.execute(() -> answer.complete(locator.managersLeaderFirst()));
         return answer;
     }
 
-    /** Stops at once; the manager notices by silence. */
+    /** Stops immediately; the manager notices the missing heartbeats. */
     @Override
     public void close() {
         maps.removeListener(onMap);

@@ -14,7 +14,7 @@ import io.ringkv.rpc.support.Unary;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Calls to managers, and to whoever knows where they are. Safe for use by any thread. */
+/** Makes the RPCs to managers, and to other processes that have the shard map. Thread-safe. */
 final class ManagerCalls {
 
     private final ChannelCache channels;
@@ -25,22 +25,23 @@ final class ManagerCalls {
         this.timeoutMillis = timeoutMillis;
     }
 
-    CompletableFuture<GetShardMapReply> shardMap(HostPort clientDoor, GetShardMapRequest request) {
+    CompletableFuture<GetShardMapReply> shardMap(HostPort clientAddress, GetShardMapRequest request) {
         return Unary.call(
-                ClusterGrpc.newStub(channels.to(clientDoor)).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
+                ClusterGrpc.newStub(channels.to(clientAddress)).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
                         ::getShardMap,
                 request);
     }
 
-    CompletableFuture<RegisterReply> register(HostPort peerDoor, RegisterRequest request) {
-        return Unary.call(coordination(peerDoor)::register, request);
+    CompletableFuture<RegisterReply> register(HostPort peerAddress, RegisterRequest request) {
+        return Unary.call(coordination(peerAddress)::register, request);
     }
 
-    CompletableFuture<HeartbeatReply> heartbeat(HostPort peerDoor, HeartbeatRequest request) {
-        return Unary.call(coordination(peerDoor)::heartbeat, request);
+    CompletableFuture<HeartbeatReply> heartbeat(HostPort peerAddress, HeartbeatRequest request) {
+        return Unary.call(coordination(peerAddress)::heartbeat, request);
     }
 
-    private CoordinationGrpc.CoordinationStub coordination(HostPort peerDoor) {
-        return CoordinationGrpc.newStub(channels.to(peerDoor)).withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
+    private CoordinationGrpc.CoordinationStub coordination(HostPort peerAddress) {
+        return CoordinationGrpc.newStub(channels.to(peerAddress))
+                .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
     }
 }

@@ -12,8 +12,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where managers are, as far as this server knows: by the shard map, and by what it was told at the start. Pure bookkeeping;
- * belongs to the agent's thread.
+ * Tracks the addresses of the managers, from the shard map and the configured join addresses. Does no I/O; confined to
+ * the agent's thread.
  */
 final class ManagerLocator {
 
@@ -25,10 +25,10 @@ final class ManagerLocator {
     private int turn;
 
     /**
-     * A book without managers.
+     * Creates a locator that knows no managers yet.
      *
-     * @param self client door of this server, which knows no more than itself
-     * @param turn where to begin; different servers should begin at different managers
+     * @param self this server's client address, which is never used as a source
+     * @param turn the starting position; different servers should start with different managers
      */
     ManagerLocator(List<HostPort> joinAddresses, HostPort self, int turn) {
         this.joinAddresses = joinAddresses;
@@ -52,12 +52,12 @@ final class ManagerLocator {
         return !managers.isEmpty();
     }
 
-    /** Somebody said who leads; null if that is unknown. */
+    /** Records the leader named in a redirect; null if it is unknown. */
     void leaderIs(@Nullable HostPort peerAddress) {
         leader = peerAddress;
     }
 
-    /** Peer door to report to: the leader if known, else the managers in turn; null if none is known. */
+    /** Peer address to report to: the leader if known, else the managers in turn; null if none is known. */
     @Nullable
     HostPort reportTo() {
         if (leader != null) {
@@ -68,13 +68,16 @@ final class ManagerLocator {
                 : HostPort.parse(managers.get(turn % managers.size()).peerAddress());
     }
 
-    /** The one that was reported to does not answer or does not lead: try the next. */
+    /** Moves on to the next manager, because the current one does not answer or does not lead. */
     void next() {
         leader = null;
         turn++;
     }
 
-    /** Client doors to ask for the shard map, best first, each once: managers in turn, what was given, other servers. */
+    /**
+     * Distinct client addresses to ask for the shard map, best first: the managers in turn, the join addresses, then
+     * other servers.
+     */
     List<HostPort> sources() {
         Set<HostPort> sources = new LinkedHashSet<>();
         for (int i = 0; i < managers.size(); i++) {
@@ -87,15 +90,15 @@ final class ManagerLocator {
         return List.copyOf(sources);
     }
 
-    /** Client door of the leader if known, then of the other managers. */
+    /** Client addresses of the leader, if known, and then of the other managers. */
     List<HostPort> managersLeaderFirst() {
-        Set<HostPort> doors = new LinkedHashSet<>();
+        Set<HostPort> addresses = new LinkedHashSet<>();
         for (ManagerRecord manager : managers) {
             if (HostPort.parse(manager.peerAddress()).equals(leader)) {
-                doors.add(HostPort.parse(manager.clientAddress()));
+                addresses.add(HostPort.parse(manager.clientAddress()));
             }
         }
-        managers.forEach(manager -> doors.add(HostPort.parse(manager.clientAddress())));
-        return List.copyOf(doors);
+        managers.forEach(manager -> addresses.add(HostPort.parse(manager.clientAddress())));
+        return List.copyOf(addresses);
     }
 }

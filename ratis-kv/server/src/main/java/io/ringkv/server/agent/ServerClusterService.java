@@ -26,8 +26,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The service Cluster of a KV server: the shard map it was told, and the state of the cluster as a manager sees it. Without
- * any manager it says what the map says, marked as incomplete. Safe for use by any thread.
+ * The {@code Cluster} gRPC service of a KV server. It serves the server's shard map, and the cluster status as reported
+ * by a manager. If no manager answers, the status is derived from the map and marked as incomplete. Thread-safe.
  */
 public final class ServerClusterService extends ClusterServiceBase {
 
@@ -40,8 +40,8 @@ public final class ServerClusterService extends ClusterServiceBase {
     /**
      * A service that asks the managers its agent knows.
      *
-     * @param identity who answers here, now
-     * @param timer for signs of life, such as an event loop
+     * @param identity supplies this server's current identity
+     * @param timer schedules keepalives, such as an event loop
      * @param channels connections to managers
      */
     public ServerClusterService(
@@ -60,7 +60,7 @@ public final class ServerClusterService extends ClusterServiceBase {
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
         CompletionStage<List<HostPort>> managers =
                 request.getLocal() ? CompletableFuture.completedFuture(List.of()) : agent.managers();
-        return managers.thenCompose(doors -> ask(doors.iterator()));
+        return managers.thenCompose(addresses -> ask(addresses.iterator()));
     }
 
     /** Asks one manager after the other; each of them passes the question on to the leader. */
@@ -87,7 +87,7 @@ public final class ServerClusterService extends ClusterServiceBase {
                 .setRingEpoch(map.ringEpoch())
                 .setReplicationFactor(map.replicationFactor())
                 .setPlaced(!map.shards().isEmpty())
-                .addNotices("No manager answers this server; this is what it was told last.");
+                .addNotices("This server cannot reach a manager; the status shows its last known shard map.");
         map.managers()
                 .forEach(manager ->
                         status.addManagers(ManagerStatus.newBuilder().setManager(ShardMapMessages.toMessage(manager))));

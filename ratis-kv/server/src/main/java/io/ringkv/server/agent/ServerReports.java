@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Says what this server has: makes the messages to the manager. Belongs to the agent's thread. */
+/** Builds this server's registration and heartbeat messages. Confined to the agent's thread. */
 final class ServerReports {
 
     private final AgentIdentity identity;

@@ -8,20 +8,21 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a server is: its disk, its memory, its clock. Said with every heartbeat, for people; nothing is decided by it.
+ * Collects a server's disk, memory and clock health for each heartbeat. The values are informational; no decision
+ * depends on them.
  *
- * <p>Made anywhere, then used by the agent's thread.
+ * <p>May be created on any thread, and is then used only by the agent's thread.
  */
 public final class ServerVitals {
-    /** An answer that took longer says too little about the time at which it was given. */
+    /** A slower reply is too imprecise for estimating the clock offset. */
     private static final long ROUND_TRIP_MAX_MILLIS = 1_000;
 
     /** Memory of this process. */
     public interface Heap {
-        /** Most that it may use, in bytes. */
+        /** Maximum heap size in bytes. */
         long maxBytes();
 
-        /** What the last collection of all garbage left, in bytes; 0 if there was none yet. */
+        /** Heap in use after the last garbage collection, in bytes; 0 if there has been none yet. */
         long liveBytes();
     }
 
@@ -51,10 +52,10 @@ public final class ServerVitals {
         return space;
     }
 
-    /** What is said now; a heartbeat with it is about to leave. */
+    /** Returns the current vitals for a heartbeat that is about to be sent. */
     Vitals report() {
         askedNanos = clock.nanos();
-        trend.look(TimeUnit.NANOSECONDS.toMillis(askedNanos), space.freeBytes());
+        trend.sample(TimeUnit.NANOSECONDS.toMillis(askedNanos), space.freeBytes());
         Vitals.Builder vitals =
                 Vitals.newBuilder().setHeapMaxBytes(heap.maxBytes()).setHeapLiveBytes(heap.liveBytes());
         if (clockAheadMillis != null) {
@@ -68,10 +69,10 @@ public final class ServerVitals {
     }
 
     /**
-     * The heartbeat was answered. The manager's time is that of the middle between question and answer, give or take half the
-     * time between them (Cristian 1989, Probabilistic clock synchronization).
+     * Estimates the clock offset from a heartbeat reply. The manager's time is taken to be that of the midpoint of the
+     * round trip, with an error of at most half the round trip (Cristian 1989, Probabilistic clock synchronization).
      *
-     * @param managerMillis time of day at the manager; 0 if it did not say
+     * @param managerMillis the manager's wall clock time; 0 if the reply has none
      */
     void answered(long managerMillis) {
         long roundTripMillis = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - askedNanos);

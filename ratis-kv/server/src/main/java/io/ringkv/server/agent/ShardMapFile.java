@@ -17,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The newest shard map on disk, so that a server that starts while no manager answers knows the cluster all the same. Only a
- * memory: a file that is missing or damaged is as good as none.
+ * Stores the latest shard map on disk, so that a server that starts while no manager answers still knows the cluster. The file is only a cache, and is ignored if it is missing or corrupt.
  *
  * <pre>
  * magic   8 bytes  "RKVSHMAP"
@@ -72,7 +71,7 @@ public final class ShardMapFile {
 
     private static ShardMap decode(byte[] bytes) throws InvalidProtocolBufferException {
         if (bytes.length < HEADER_BYTES || !Arrays.equals(bytes, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
-            throw new IllegalArgumentException("it is no shard map");
+            throw new IllegalArgumentException("it is not a shard map file");
         }
         ByteBuffer header = ByteBuffer.wrap(bytes).position(MAGIC.length);
         int format = header.getInt();

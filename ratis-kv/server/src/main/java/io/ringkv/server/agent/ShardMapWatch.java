@@ -25,16 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the shard map current: subscribes to it at one process of the cluster, and at another one when that ends, falls
- * silent, or knows no more than this server although there is a newer map. Everything happens on the agent's thread; news
- * arrive on an event loop and are handed over.
+ * Keeps the shard map up to date by subscribing to it at one process of the cluster. It switches to another source if
+ * the subscription ends, goes idle, or fails to deliver a map that is known to exist. All work runs on the agent's
+ * thread; updates arrive on an event loop and are handed over.
  */
 final class ShardMapWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(ShardMapWatch.class);
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** News are on their way for a moment only. */
+    /** How long a known newer map may take to arrive before the source counts as behind. */
     private static final long BEHIND_MILLIS = 2_000;
 
     private final ShardMapPublisher maps;
@@ -43,7 +43,7 @@ final class ShardMapWatch {
     private final Supplier<@Nullable ClusterId> cluster;
     private final Executor thread;
     private final NanoClock clock;
-    private final long silenceMillis;
+    private final long idleMillis;
     private final Backoff backoff;
 
     private @Nullable Subscription subscription;
@@ -57,8 +57,9 @@ final class ShardMapWatch {
     /**
      * A watch without subscription.
      *
-     * @param sources client doors of processes that know the map, best first
-     * @param cluster the cluster whose map is wanted; null as long as it is not known, and then nothing is subscribed to
+     * @param sources client addresses of processes that know the map, best first
+     * @param cluster the cluster whose map is wanted; null as long as it is not known, and then nothing is subscribed
+     *     to
      * @param thread the agent's
      */
     ShardMapWatch(
@@ -75,22 +76,22 @@ final class ShardMapWatch {
         this.cluster = cluster;
         this.thread = thread;
         this.clock = clock;
-        this.silenceMillis = settings.watchSilenceMillis();
+        this.idleMillis = settings.watchIdleMillis();
         this.backoff = new Backoff(settings.retryMinMillis(), settings.retryMaxMillis());
         this.notBeforeNanos = clock.nanos();
         this.behindSinceNanos = clock.nanos();
     }
 
-    /** Opens a subscription if there should be one, and gives one up that is silent. To be called now and then. */
-    void tend() {
+    /** Opens a subscription if there is none, and cancels one that has gone idle. Call it periodically. */
+    void maintain() {
         if (closed) {
             return;
         }
         long now = clock.nanos();
         Subscription present = subscription;
         if (present != null) {
-            if (now - present.heardNanos > silenceMillis * NANOS_PER_MILLI) {
-                LOG.info("event=shard-map-watch-silent source={}", present.source);
+            if (now - present.heardNanos > idleMillis * NANOS_PER_MILLI) {
+                LOG.info("event=shard-map-watch-idle source={}", present.source);
                 present.cancel();
                 ended(present);
             }
@@ -106,8 +107,8 @@ final class ShardMapWatch {
     }
 
     /**
-     * A manager said which ring epoch there is. While no manager was there servers may have subscribed to each other; they would give
-     * each other signs of life for ever, and none would hear of a newer map.
+     * Records the ring epoch that a manager reported. While no manager was available, servers may have subscribed to
+     * each other; they would exchange keepalives indefinitely and never receive a newer map.
      */
     void heardOf(long ringEpoch) {
         long now = clock.nanos();
@@ -216,7 +217,7 @@ final class ShardMapWatch {
         void cancel() {
             ClientCallStreamObserver<WatchShardMapRequest> open = call;
             if (open != null) {
-                open.cancel("no longer wanted", null);
+                open.cancel("no longer needed", null);
             }
         }
 

@@ -1,6 +1,6 @@
 /**
- * The server's tie to the shard manager: it joins, reports, obeys, and keeps the shard map current. Nothing of this stands in
- * the way of data: without any manager a server serves on with what it knows.
+ * The server's connection to the shard manager: registration, heartbeats, instructions and shard map updates. None of
+ * it is on the data path: without a manager, a server keeps serving with what it knows.
  */
 @NullMarked
 package io.ringkv.server.agent;

@@ -13,11 +13,13 @@ final class BarrierMetrics {
     final Counter stepDowns;
 
     BarrierMetrics(MeterRegistry registry) {
-        this.rounds = counter(registry, "ringkv_barrier_rounds", "Rounds of term confirmation that were begun");
+        this.rounds = counter(registry, "ringkv_barrier_rounds", "Term confirmation rounds started");
         this.hedges = counter(registry, "ringkv_barrier_hedges", "Rounds in which more servers had to be asked");
         this.deposed = counter(registry, "ringkv_barrier_deposed", "Shards found to have a leader of a higher term");
         this.stepDowns = counter(
-                registry, "ringkv_barrier_step_downs", "Leaders that stepped down because nobody confirmed them");
+                registry,
+                "ringkv_barrier_step_downs",
+                "Leaders that stepped down because no majority confirmed their term");
         this.confirmedReads = reads(registry, "confirmed");
         this.refusedReads = reads(registry, "refused");
     }

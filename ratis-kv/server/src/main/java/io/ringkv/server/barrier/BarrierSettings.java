@@ -1,14 +1,14 @@
 package io.ringkv.server.barrier;
 
 /**
- * Limits of the barrier.
+ * Limits of the read barrier.
  *
- * @param hedgeMillis when the servers asked first have not answered by then, the others are asked too; 1 or more
- * @param roundTimeoutMillis a round that is not over by then fails; above {@code hedgeMillis}. A read may have to wait for
- *     the round under way and for its own, so twice as long
- * @param deposeAfterMillis a leader whose rounds have failed for so long, without one that succeeded, steps down
- * @param waitersMax most reads that may wait for an answer at a time, be it for a round or until the replica has applied
- *     what was committed; more are refused with OVERLOADED
+ * @param hedgeMillis if the first servers asked have not answered within this time, the others are asked too; 1 or more
+ * @param roundTimeoutMillis timeout of a round; greater than {@code hedgeMillis}. A read may wait for the running round
+ *     and then for its own, so up to twice this long
+ * @param deposeAfterMillis a leader steps down once its rounds have failed continuously for this long
+ * @param waitersMax maximum number of reads waiting for a round or for the replica to apply committed entries; further
+ *     reads are rejected with OVERLOADED
  */
 public record BarrierSettings(long hedgeMillis, long roundTimeoutMillis, long deposeAfterMillis, int waitersMax) {
     /** Checks that the limits fit together. */

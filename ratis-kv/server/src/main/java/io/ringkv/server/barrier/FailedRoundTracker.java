@@ -5,61 +5,64 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What is remembered of shards whose last round did not succeed: since when, and whether somebody was found in a higher
- * term. Decides when a leader that cannot prove its leadership has to give it up. Pure; used by one thread.
+ * Tracks shards whose last confirmation round failed: since when, and whether a voter had a higher term. Decides when a
+ * leader that cannot confirm its leadership must step down. Pure; not thread-safe.
  */
 final class FailedRoundTracker {
     /**
-     * Why a shard's leadership is in doubt.
+     * A series of failed rounds of one shard.
      *
-     * @param term own term
-     * @param conclusive somebody is in a higher term: it is no use to ask
-     * @param sinceNanos when the first of the rounds that failed in a row began
-     * @param lastNanos when the last of them failed
+     * @param term the leader's term
+     * @param conclusive whether a voter has a higher term, so that asking again is pointless
+     * @param sinceNanos when the first round of the series started
+     * @param lastNanos when the last one failed
      */
-    private record Doubt(long term, boolean conclusive, long sinceNanos, long lastNanos) {}
+    private record Failure(long term, boolean conclusive, long sinceNanos, long lastNanos) {}
 
     private final long stepDownAfterNanos;
-    private final Map<GroupId, Doubt> doubts = new TreeMap<>();
+    private final Map<GroupId, Failure> failures = new TreeMap<>();
 
     /** @param stepDownAfterMillis how long a leader may go on failing */
     FailedRoundTracker(long stepDownAfterMillis) {
         this.stepDownAfterNanos = stepDownAfterMillis * 1_000_000;
     }
 
-    /** Whether somebody was found in a term above this one, in which the shard's leader still believes to lead. */
+    /**
+     * Whether a voter was found with a term higher than this one, in which the local replica still considers itself
+     * leader.
+     */
     boolean isDeposed(GroupId group, long term) {
-        Doubt doubt = doubts.get(group);
-        return doubt != null && doubt.conclusive() && doubt.term() == term;
+        Failure failure = failures.get(group);
+        return failure != null && failure.conclusive() && failure.term() == term;
     }
 
     /** The shard's leader was confirmed, or it does not lead any more. */
     void forget(GroupId group) {
-        doubts.remove(group);
+        failures.remove(group);
     }
 
     /**
-     * Notes that reads of a shard could not be confirmed.
+     * Records that reads of a shard could not be confirmed.
      *
-     * <p>Failures are in a row when the next attempt begins within the time a leader may go on failing: two that are an
-     * hour apart, with no reads between, say nothing about that hour.
+     * <p>Failures count as consecutive only if the next attempt starts within the step-down time: two failures an hour
+     * apart, with no reads in between, say nothing about that hour.
      *
-     * @param conclusive because somebody is in a higher term
-     * @param startedNanos when the attempt began
+     * @param conclusive whether a voter has a higher term
+     * @param startedNanos when the attempt started
      * @param nowNanos when it failed
-     * @return whether the leader has failed for so long that it must step down; counting begins anew then
+     * @return whether the leader has failed for so long that it must step down; the count is then reset
      */
     boolean failed(GroupId group, long term, boolean conclusive, long startedNanos, long nowNanos) {
-        Doubt doubt = doubts.get(group);
+        Failure failure = failures.get(group);
         long sinceNanos = startedNanos;
-        if (doubt != null && doubt.term() == term && startedNanos - doubt.lastNanos() <= stepDownAfterNanos) {
-            sinceNanos = doubt.sinceNanos();
+        if (failure != null && failure.term() == term && startedNanos - failure.lastNanos() <= stepDownAfterNanos) {
+            sinceNanos = failure.sinceNanos();
         }
         if (nowNanos - sinceNanos >= stepDownAfterNanos) {
-            doubts.remove(group);
+            failures.remove(group);
             return true;
         }
-        doubts.put(group, new Doubt(term, conclusive, sinceNanos, nowNanos));
+        failures.put(group, new Failure(term, conclusive, sinceNanos, nowNanos));
         return false;
     }
 }

@@ -20,13 +20,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks over gRPC: one connection per server, opened with the first question, all on one event loop. Used on that loop
- * only, but for {@link #close}.
+ * Sends term confirmation requests over gRPC, with one lazily opened connection per server, all on one event loop.
+ * Confined to that loop, except for {@link #close}.
  */
 public final class GrpcPeerConfirmations implements PeerConfirmations, AutoCloseable {
     /**
-     * A server that could not be reached is tried again at least this often while it is asked. Left alone, gRPC waits up to
-     * two minutes between tries, in which a server that is back would count as silent.
+     * While it is being asked, an unreachable server is reconnected at least this often. By default gRPC backs off for
+     * up to two minutes, during which a recovered server would count as unresponsive.
      */
     private static final long RECONNECT_MILLIS = 200;
 
@@ -36,7 +36,7 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
     private final Map<ServerId, Connection> connections = new TreeMap<>();
     private boolean closed;
 
-    /** A connection, with a note whether a new try is on its way. */
+    /** A connection, and whether a reconnect is scheduled. */
     private static final class Connection {
         private final HostPort address;
         private final ManagedChannel channel;
@@ -110,14 +110,14 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
                 connections.clear();
             });
         } catch (RejectedExecutionException loopHasEnded) {
-            return; // and the connections with it
+            return; // The connections ended with the loop.
         }
     }
 
-    /** Tells the listener once, whatever the call does. */
+    /** Notifies the listener exactly once, however the call ends. */
     private static final class OneAnswer implements StreamObserver<ConfirmTermsReply> {
         private final Listener listener;
-        private boolean told;
+        private boolean notified;
 
         private OneAnswer(Listener listener) {
             this.listener = listener;
@@ -125,8 +125,8 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
 
         @Override
         public void onNext(ConfirmTermsReply reply) {
-            if (!told) {
-                told = true;
+            if (!notified) {
+                notified = true;
                 listener.answered(reply);
             }
         }
@@ -142,8 +142,8 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
         }
 
         private void fail() {
-            if (!told) {
-                told = true;
+            if (!notified) {
+                notified = true;
                 listener.failed();
             }
         }

@@ -9,12 +9,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Tells when a round that began so long ago is not done. Confined to its loop.
+ * Reports rounds that are still running after the hedge delay. Confined to its loop.
  *
- * <p>One task for all rounds, and not one for each: thousands of rounds begin in a second and nearly all are done long before
- * they are late. An event loop that always has a task due within half a millisecond never sleeps (Netty: {@code
- * NioIoHandler#select} rounds to whole milliseconds, and polls without waiting when that is none), and a loop that spins
- * takes a core away from the servers beside it.
+ * <p>One task for all rounds, and not one for each: thousands of rounds begin in a second and nearly all are done long
+ * before they are late. An event loop that always has a task due within half a millisecond never sleeps (Netty:
+ * {@code NioIoHandler#select} rounds to whole milliseconds, and polls without waiting when that is none), and a loop
+ * that spins takes a core away from the servers beside it.
  */
 final class HedgeTimer {
     private final ScheduledExecutorService loop;
@@ -53,11 +53,11 @@ final class HedgeTimer {
     private void setTask(long delayNanos) {
         if (!taskSet) {
             taskSet = true;
-            ScheduledFuture<?> unusedTask = loop.schedule(this::look, delayNanos, TimeUnit.NANOSECONDS);
+            ScheduledFuture<?> unusedTask = loop.schedule(this::check, delayNanos, TimeUnit.NANOSECONDS);
         }
     }
 
-    private void look() {
+    private void check() {
         taskSet = false;
         for (dropDone(); !rounds.isEmpty(); dropDone()) {
             long leftNanos = hedgeNanos - (clock.nanos() - rounds.element().startedNanos());

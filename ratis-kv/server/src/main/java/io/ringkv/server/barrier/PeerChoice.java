@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Which servers to ask first: few, since each costs a call, but enough that all shards of a round can be confirmed by
- * them. Greedy in the order of preference; one call to a server asks about all shards it votes in. Pure.
+ * Chooses the servers to ask first: few, since each costs a call, but enough to confirm all shards of a round. The
+ * choice is greedy in order of preference; one call to a server covers all shards in which it votes. Pure.
  */
 final class PeerChoice {
     private PeerChoice() {}

@@ -8,13 +8,13 @@ import io.ringkv.server.proto.ConfirmTermsRequest;
 public interface PeerConfirmations {
     /**
      * Sends one request, now: an answer to an earlier one is never reused. Does not block. Exactly one method of the
-     * listener is called, once, on any thread, within about the time limit.
+     * listener is called, once, on any thread, within about the timeout.
      */
     void ask(ServerId server, ConfirmTermsRequest request, long timeoutMillis, Listener listener);
 
-    /** Whoever waits for the answer of one server. */
+    /** Receives the answer of one server. */
     interface Listener {
-        /** The server answered; whether the answer fits the question is not checked yet. */
+        /** The server answered; whether the answer matches the request is not checked yet. */
         void answered(ConfirmTermsReply reply);
 
         /** No answer will come: the server is not known, not reachable, or too late. */

@@ -5,20 +5,20 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.server.replica.ShardReplica;
 import org.jspecify.annotations.Nullable;
 
-/** Confirms that reads of this server's leaders may be served. */
+/** Confirms leadership before a linearizable read is served. */
 public interface ReadBarrier extends AutoCloseable {
     /**
      * Calls {@link Waiter#serve} once it is certain that no other leader of the shard committed anything before this
      * call began, and the replica has applied all that was committed by then; else {@link Waiter#refuse}. Exactly one
-     * of the two is called, exactly once, on an event loop of the process, on the applying thread, or before this method
-     * returns: it must be short.
+     * of the two is called, exactly once, on an event loop of the process, on the applying thread, or before this
+     * method returns: it must be short.
      *
-     * <p>Read from a {@link ShardReplica#reader()} that was got before this call: if the replica is opened anew meanwhile,
-     * what it reads from then may be behind what was confirmed.
+     * <p>Read from a {@link ShardReplica#reader()} obtained before this call: if the replica is reopened meanwhile, its
+     * new state may be behind what was confirmed.
      */
     void confirm(ShardReplica replica, Waiter waiter);
 
-    /** Whoever waits for a confirmation. */
+    /** A read that is waiting for confirmation. */
     interface Waiter {
         /** The reads may be served now. */
         void serve();

@@ -13,10 +13,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads of one replica that wait together and are answered together, each exactly once, whatever happens meanwhile: only the
- * first answer counts, and a read that fails when it is told does not keep the others from theirs.
+ * Reads of one replica that wait together and are answered together, each exactly once. Only the first answer counts,
+ * and an exception in one read's callback does not affect the others.
  *
- * <p>Filled by one thread; answered by any, after it was filled.
+ * <p>Filled by one thread; after that, any thread may answer it.
  */
 final class ReadBatch {
     private static final Logger LOG = LoggerFactory.getLogger(ReadBatch.class);
@@ -27,7 +27,9 @@ final class ReadBatch {
     private final List<ReadBarrier.Waiter> reads = new ArrayList<>();
     private final AtomicBoolean answered = new AtomicBoolean();
 
-    /** @param waiters number of reads that wait for any answer, which has been raised for those that are added here */
+    /**
+     * @param waiters the count of all waiting reads, which already includes those added to this batch
+     */
     ReadBatch(ShardReplica replica, AtomicInteger waiters, BarrierMetrics metrics) {
         this.replica = replica;
         this.waiters = waiters;

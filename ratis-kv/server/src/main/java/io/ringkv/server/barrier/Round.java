@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** One round: the shards it confirms and the servers it has asked. Used by one thread. */
+/** One confirmation round: the shards that it confirms and the servers that it has asked. Not thread-safe. */
 final class Round {
     private final long number;
     private final List<ShardRound> open;
@@ -32,7 +32,7 @@ final class Round {
         return open.isEmpty();
     }
 
-    /** Time is over: what is not decided now counts as hopeless. */
+    /** Marks the round as timed out: undecided shards count as failed. */
     void abandon() {
         abandoned = true;
     }
@@ -62,9 +62,9 @@ final class Round {
 
     /** Servers that were asked and have not answered. */
     Set<ServerId> unanswered() {
-        Set<ServerId> silent = new TreeSet<>(asked);
-        silent.removeAll(answered);
-        return silent;
+        Set<ServerId> pending = new TreeSet<>(asked);
+        pending.removeAll(answered);
+        return pending;
     }
 
     /** Voters of open shards who have not been asked. */

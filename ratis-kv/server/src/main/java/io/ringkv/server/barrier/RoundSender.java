@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the questions of a round, first to few servers, later to all, and brings the answers to the barrier's loop.
- * Confined to that loop.
+ * Sends the requests of a round, first to a few servers and later to all, and delivers the answers on the barrier's
+ * event loop. Confined to that loop.
  */
 final class RoundSender {
     private static final Logger LOG = LoggerFactory.getLogger(RoundSender.class);
@@ -38,7 +38,7 @@ final class RoundSender {
 
     private boolean closed;
 
-    /** Told on the loop what became of a round. */
+    /** Receives the progress of a round on the event loop. */
     interface RoundListener {
         /** Answers came in, or failed to. */
         void progressed(Round round);
@@ -46,7 +46,7 @@ final class RoundSender {
         /** The round takes longer than a healthy one; more servers are being asked. */
         void late(Round round);
 
-        /** Time is over. */
+        /** The round has timed out. */
         void expired(Round round);
     }
 
@@ -71,7 +71,8 @@ final class RoundSender {
 
     /** Begins: asks the fewest servers that can suffice. */
     void start(Round round) {
-        // Shards that need nobody else (this server is the only voter) or cannot be confirmed at all are decided now.
+        // Shards that need no other server (this server is the only voter) or cannot be confirmed at all are decided
+        // now.
         listener.progressed(round);
         if (round.isDone()) {
             return;
@@ -82,7 +83,7 @@ final class RoundSender {
         first.forEach(server -> ask(round, server));
     }
 
-    /** Nobody is asked and nothing is reported any more. */
+    /** Stops sending requests and reporting results. */
     void close() {
         closed = true;
     }
@@ -197,7 +198,7 @@ final class RoundSender {
 
     private void onLoop(Runnable action) {
         try {
-            // Answers mostly arrive on the loop already; asking for a turn of it keeps one order of events for all.
+            // Answers usually arrive on the loop already; queuing them anyway keeps all events in one order.
             loop.execute(action);
         } catch (RejectedExecutionException loopHasEnded) {
             // The barrier is closed with its loop: every waiter was answered then.

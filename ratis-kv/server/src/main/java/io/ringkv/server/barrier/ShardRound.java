@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** One shard's part in a round: what was true when it began, and who has answered what. Used by one thread. */
+/** One shard's part in a round: the leader's state when the round started, and the answers so far. Not thread-safe. */
 final class ShardRound {
     /** How far the shard has come. */
     enum State {
@@ -15,10 +15,10 @@ final class ShardRound {
         OPEN,
         /** A majority confirmed the term. */
         CONFIRMED,
-        /** Somebody is in a higher term: this leader is deposed. */
+        /** A voter has a higher term: this leader is deposed. */
         DEPOSED,
         /** So many said no, or cannot be asked, that no majority is possible in this round. */
-        HOPELESS
+        NO_QUORUM
     }
 
     private final List<ReadBatch> reads;
@@ -115,6 +115,6 @@ final class ShardRound {
         if (voters.isMajority(yes)) {
             return State.CONFIRMED;
         }
-        return voters.isPossibleWithout(lost) ? State.OPEN : State.HOPELESS;
+        return voters.isPossibleWithout(lost) ? State.OPEN : State.NO_QUORUM;
     }
 }

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *   <li>The leader notes, in this order: its division is RUNNING; its term T; that it leads and has applied the start-up
  *       entry of T; that its term still is T; its commit index c; the voters V of its newest configuration, and those of
  *       the outgoing one while a change is under way.
- *   <li>It sends a fresh question to voters: is your current term for this group T? A voter looks its division up, reads
+ *   <li>It sends a fresh request to voters: is your current term for this group T? A voter looks its division up, reads
  *       its term, and then requires the same division to be RUNNING.
  *   <li>With a majority of YES (the leader counts itself where it is a voter; of both voter sets in a change), it checks
  *       again that it still leads in T, waits until it has applied c, and reads its store.
@@ -52,18 +52,18 @@ import org.slf4j.LoggerFactory;
  * <p>What the argument needs, and where it is kept: answers count only for the round that asked and from the server that
  * was meant (number and id travel in both directions); a question is sent after the read arrived (reads that come while a
  * round is under way wait for the next one of their shard); the applied index is published after the store commit.
- * Nothing here looks at a clock to decide that a read may be served; time limits only refuse.
+ * Nothing here looks at a clock to decide that a read may be served; timeouts only refuse.
  *
- * <h2>How it goes about it</h2>
+ * <h2>Implementation</h2>
  *
  * One call to a server asks about all shards that have waiting reads, so the cost does not grow with shards or readers.
  * The fewest servers that can suffice are asked first; after {@link BarrierSettings#hedgeMillis()}, or as soon as one
- * fails, the others too, and whoever failed is asked last from then on. A shard takes part in one round at a time; a round
+ * fails, the others too, and a server that failed is asked last from then on. A shard takes part in one round at a time; a round
  * that is late gives way to the next one with other shards. The next round begins before the store is read for the
  * finished one.
  *
  * <p>An answer with a higher term is conclusive: the waiting reads get NOT_LEADER, and the shard asks no more until its
- * own term or role changes. Silence refuses reads. A leader for which that goes on for {@link
+ * own term or role changes. Missing answers also fail the reads. A leader for which that goes on for {@link
  * BarrierSettings#deposeAfterMillis()} steps down: Ratis itself does not check for a majority while a new voter is being
  * caught up, and a voter in a higher term whom the leader reaches here but not through Ratis would never depose it.
  *
@@ -79,7 +79,7 @@ public final class TermBarrier implements ReadBarrier {
     private final BarrierMetrics metrics;
     private final RoundSender sender;
 
-    /** Reads that were let in and are not answered; changed by any thread. */
+    /** Number of admitted reads that are not answered yet; updated from any thread. */
     private final AtomicInteger waiters = new AtomicInteger();
 
     /**
@@ -91,9 +91,9 @@ public final class TermBarrier implements ReadBarrier {
     /** Shards that take part in a round now. */
     private final Map<GroupId, ShardRound> inRound = new TreeMap<>();
 
-    private final FailedRoundTracker doubts;
+    private final FailedRoundTracker failedRounds;
 
-    /** The round that has the way; null when the next may begin. */
+    /** The round that holds back the next one; null when the next may start. */
     private @Nullable Round current;
 
     private boolean beginScheduled;
@@ -119,24 +119,24 @@ public final class TermBarrier implements ReadBarrier {
         this.clock = clock;
         this.settings = settings;
         this.metrics = new BarrierMetrics(registry);
-        this.doubts = new FailedRoundTracker(settings.deposeAfterMillis());
+        this.failedRounds = new FailedRoundTracker(settings.deposeAfterMillis());
         this.sender = new RoundSender(cluster, self, loop, peers, clock, settings, metrics, new RoundEvents());
     }
 
     @Override
     public void confirm(ShardReplica replica, Waiter waiter) {
         if (waiters.incrementAndGet() > settings.waitersMax()) {
-            turnAway(replica, waiter, ErrorCode.OVERLOADED);
+            reject(replica, waiter, ErrorCode.OVERLOADED);
             return;
         }
         try {
             loop.execute(() -> enqueue(replica, waiter));
         } catch (RejectedExecutionException loopHasEnded) {
-            turnAway(replica, waiter, ErrorCode.SHUTTING_DOWN);
+            reject(replica, waiter, ErrorCode.SHUTTING_DOWN);
         }
     }
 
-    private void turnAway(ShardReplica replica, Waiter waiter, ErrorCode code) {
+    private void reject(ShardReplica replica, Waiter waiter, ErrorCode code) {
         ReadBatch alone = new ReadBatch(replica, waiters, metrics);
         alone.add(waiter);
         alone.refuse(code, null);
@@ -144,12 +144,12 @@ public final class TermBarrier implements ReadBarrier {
 
     private void enqueue(ShardReplica replica, Waiter waiter) {
         if (closed) {
-            turnAway(replica, waiter, ErrorCode.SHUTTING_DOWN);
+            reject(replica, waiter, ErrorCode.SHUTTING_DOWN);
             return;
         }
         batchFor(replica).add(waiter);
         if (current == null && !beginScheduled) {
-            // Everything that this turn of the loop brings joins the round.
+            // All reads that arrive in this iteration of the loop join the round.
             beginScheduled = true;
             loop.execute(() -> {
                 beginScheduled = false;
@@ -220,15 +220,15 @@ public final class TermBarrier implements ReadBarrier {
         ShardReplica replica = reads.get(reads.size() - 1).replica();
         DivisionView view = replica.division();
         if (!view.serving()) {
-            doubts.forget(replica.group());
+            failedRounds.forget(replica.group());
             refuse(reads, notServing(view), view.leaderHint());
             return null;
         }
         VoterSets voters = new VoterSets(view.voters(), view.previousVoters());
         ShardRound shard = new ShardRound(reads, clock.nanos(), view.term(), view.commitIndex(), voters, self);
-        if (doubts.isDeposed(shard.group(), shard.term())) {
+        if (failedRounds.isDeposed(shard.group(), shard.term())) {
             refuse(reads, ErrorCode.NOT_LEADER, null);
-            doubt(shard, true);
+            recordFailure(shard, true);
             return null;
         }
         return shard;
@@ -254,7 +254,7 @@ public final class TermBarrier implements ReadBarrier {
             decided.forEach(shard -> guarded(shard.reads(), () -> conclude(shard)));
         }
 
-        /** One round has the way at a time, until it is done or late; others that are late may still be under way. */
+        /** Only one round holds back the next, until it is done or late; late rounds may still be running. */
         @Override
         public void late(Round round) {
             if (current == round) {
@@ -276,18 +276,18 @@ public final class TermBarrier implements ReadBarrier {
             case DEPOSED -> {
                 metrics.deposed.increment();
                 refuse(shard.reads(), ErrorCode.NOT_LEADER, null);
-                doubt(shard, true);
+                recordFailure(shard, true);
             }
-            case HOPELESS, OPEN -> {
+            case NO_QUORUM, OPEN -> {
                 refuse(shard.reads(), ErrorCode.READ_NOT_CONFIRMED, null);
-                doubt(shard, false);
+                recordFailure(shard, false);
             }
         }
     }
 
     /** Step 3 of the argument. */
     private void serve(ShardRound shard) {
-        doubts.forget(shard.group());
+        failedRounds.forget(shard.group());
         DivisionView view = shard.replica().division();
         if (!view.serving()) {
             refuse(shard.reads(), notServing(view), view.leaderHint());
@@ -298,8 +298,8 @@ public final class TermBarrier implements ReadBarrier {
         }
     }
 
-    private void doubt(ShardRound shard, boolean conclusive) {
-        if (!doubts.failed(shard.group(), shard.term(), conclusive, shard.startedNanos(), clock.nanos())) {
+    private void recordFailure(ShardRound shard, boolean conclusive) {
+        if (!failedRounds.failed(shard.group(), shard.term(), conclusive, shard.startedNanos(), clock.nanos())) {
             return;
         }
         DivisionView view = shard.replica().division();
@@ -323,7 +323,7 @@ public final class TermBarrier implements ReadBarrier {
                 inRound.clear();
             });
         } catch (RejectedExecutionException loopHasEnded) {
-            return; // then nobody waits: a loop that ends runs what it was given before
+            return; // No read is waiting: an event loop runs its queued tasks before it ends.
         }
     }
 }

@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers the barriers of other servers: the terms of this server's divisions. A question for another cluster or another
- * server, at an address that was reused, gets NO for every group.
+ * Answers other servers' barrier requests with the terms of this server's divisions. A request meant for another
+ * cluster or server, as happens when an address is reused, gets NO for every group.
  *
- * <p>Runs on an event loop and reads in-memory state only.
+ * <p>Runs on an event loop and reads only in-memory state.
  */
 public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
     private final Supplier<ByteString> cluster;
@@ -31,8 +31,8 @@ public final class TermConfirmationService extends PeerGrpc.PeerImplBase {
      * A service of one server.
      *
      * @param cluster id of the cluster as bytes; empty before the server has joined one
-     * @param replicas this server's replica of a group, looked up afresh for each question; null when there is none
-     * @param onProbe is told who asks about no group: that one only wants to know whether this server is there
+     * @param replicas this server's replica of a group, looked up for each request; null when there is none
+     * @param onProbe receives the sender of a request without groups, which is a liveness probe
      */
     public TermConfirmationService(
             Supplier<ByteString> cluster,

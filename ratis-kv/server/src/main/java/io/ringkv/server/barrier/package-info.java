@@ -1,5 +1,5 @@
 /**
- * The term-confirmation barrier: why a linearizable read may be answered by this server. The argument is in {@link
- * io.ringkv.server.barrier.TermBarrier}.
+ * The read barrier: confirms a leader's term with a majority before it serves a linearizable read. The correctness
+ * argument is in {@link io.ringkv.server.barrier.TermBarrier}.
  */
 package io.ringkv.server.barrier;

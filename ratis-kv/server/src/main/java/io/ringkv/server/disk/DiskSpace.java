@@ -3,7 +3,7 @@ package io.ringkv.server.disk;
 /** Space on the disk of the data directory. */
 public interface DiskSpace {
 
-    /** Of a disk that nobody can tell anything about. */
+    /** A disk whose size is unknown. */
     DiskSpace UNKNOWN = new DiskSpace() {
         @Override
         public long freeBytes() {

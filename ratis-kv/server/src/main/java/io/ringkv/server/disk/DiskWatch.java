@@ -6,12 +6,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows whether data may still grow on this server. Looks at the disk when told to, not per request.
+ * Decides whether this server still accepts writes that add data. It samples the disk periodically, not per request.
  *
- * <p>Why growth stops before the disk is full: the log, snapshots and the repair of replicas need room too, and a server
- * whose log cannot be written must end.
+ * <p>Such writes stop before the disk is full because the log, snapshots and replica repair need space too, and a
+ * server that cannot write its log must exit.
  *
- * <p>Threading: {@link #look} by one thread at a time, the rest by any.
+ * <p>Threading: one thread at a time may call {@link #sample}; any thread may call the other methods.
  */
 public final class DiskWatch implements DiskSpace {
     private static final Logger LOG = LoggerFactory.getLogger(DiskWatch.class);
@@ -25,10 +25,10 @@ public final class DiskWatch implements DiskSpace {
         this.marks = marks;
     }
 
-    /** Begins with a first look. */
+    /** Creates a watch and takes the first sample. */
     public static DiskWatch start(DiskSpace space, DiskWatermarks marks) {
         DiskWatch watch = new DiskWatch(space, marks);
-        watch.look();
+        watch.sample();
         return watch;
     }
 
@@ -42,17 +42,17 @@ public final class DiskWatch implements DiskSpace {
         return space.totalBytes();
     }
 
-    /** Looks at the disk. */
-    public void look() {
+    /** Samples the disk usage. */
+    public void sample() {
         long free = space.freeBytes();
         long total = space.totalBytes();
         boolean before = growthRefusal != null;
         boolean now = marks.isReadOnly(before, free, total);
         String used = now ? String.format(Locale.ROOT, "%.1f", DiskWatermarks.usedPercent(free, total)) : "";
         growthRefusal = now
-                ? "The server's disk is " + used + " % full, " + free + " of " + total + " bytes are free; writes that"
-                        + " need space are refused from " + marks.readOnlyPercent() + " % until it is at most "
-                        + marks.resumePercent() + " % full"
+                ? "The server's disk is " + used + " % full, " + free + " of " + total
+                        + " bytes are free; writes that need space are rejected from " + marks.readOnlyPercent()
+                        + " % until it is at most " + marks.resumePercent() + " % full"
                 : null;
         if (now != before) {
             if (now) {
@@ -63,7 +63,7 @@ public final class DiskWatch implements DiskSpace {
         }
     }
 
-    /** Why nothing that needs space is taken, or null when it is. */
+    /** Why writes that need space are rejected; null while they are accepted. */
     public @Nullable String growthRefusal() {
         return growthRefusal;
     }

@@ -1,17 +1,18 @@
 package io.ringkv.server.disk;
 
 /**
- * From when on a disk is too full to let data grow, and when it may grow again. The two marks lie apart, so that a disk at
- * the mark does not change its mind with every snapshot. Pure.
+ * The disk usage at which writes that add data are rejected, and the usage at which they are accepted again. The gap
+ * between the two keeps the state from flapping with every snapshot. Pure.
  *
- * @param readOnlyPercent growth is refused once so much of the disk is used, by whomever; 100 = never
- * @param resumePercent growth is taken again once no more than this is used; at most {@code readOnlyPercent}
- * @param enoughFreeBytes with so much free a disk is never too full, whatever its size; 0 = the percentage alone decides
+ * @param readOnlyPercent such writes are rejected once this much of the disk is used, by any process; 100 disables the
+ *     limit
+ * @param resumePercent they are accepted again at or below this usage; at most {@code readOnlyPercent}
+ * @param enoughFreeBytes a disk with this much free space is never too full; 0 lets the percentage alone decide
  */
 public record DiskWatermarks(int readOnlyPercent, int resumePercent, long enoughFreeBytes) {
 
     private static final int PERCENT = 100;
-    /** What has to be freed before growth is taken again, in percent of the disk. */
+    /** Percentage of the disk that must be freed before writes are accepted again. */
     private static final int HYSTERESIS_PERCENT = 2;
 
     /** Checks the bounds. */

@@ -1,4 +1,4 @@
-/** How full the disk of the data directory is, and what follows from it. */
+/** Monitors the disk of the data directory and rejects writes that add data when it is too full. */
 @NullMarked
 package io.ringkv.server.disk;
 

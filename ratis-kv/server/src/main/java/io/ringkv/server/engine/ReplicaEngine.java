@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.common.id.ShardId;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
@@ -11,8 +12,10 @@ import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.ReplicaDirectory;
+import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.snapshot.SnapshotContents;
 import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.snapshot.StateDamagedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -397,5 +400,29 @@ final class ReplicaEngine implements ShardEngine {
         visible.close();
         snapshots.cancel();
         return new EngineFailedException(failed.reason(), cause);
+    }
+
+    /**
+     * The cause of an engine's failure.
+     *
+     * @param reason human-readable description
+     * @param isDamage whether the store or its disk is at fault rather than the log, so that rebuilding the state from
+     *     snapshot and log would fix it
+     */
+    private record EngineFailure(String reason, boolean isDamage) {
+
+        /** Classifies an unexpected error. MapDB reports corruption through both exceptions and errors. */
+        static EngineFailure of(ShardId shard, Position position, Throwable cause) {
+            String text = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+            boolean isDamage = false;
+            for (Throwable each = cause; each != null; each = each.getCause()) {
+                isDamage |= each instanceof StoreException
+                        || each instanceof IOException
+                        || each instanceof StateDamagedException
+                        || each instanceof AssertionError
+                        || each instanceof InternalError;
+            }
+            return new EngineFailure("shard " + shard + " stopped at " + position + ": " + text, isDamage);
+        }
     }
 }

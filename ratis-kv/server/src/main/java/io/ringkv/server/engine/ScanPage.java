@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One page of a scan.
+ * One page of scan results.
  *
  * @param records in key order
  * @param next where the next page starts (inclusive); null when this was the last

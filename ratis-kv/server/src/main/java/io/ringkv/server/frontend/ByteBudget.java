@@ -3,11 +3,10 @@ package io.ringkv.server.frontend;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes of memory that all clients of a server share, for requests that are not answered yet, or for results that are not
- * taken yet. Thread-safe.
+ * A memory budget shared by all clients of a server, either for unanswered requests or for unread results. Thread-safe.
  *
- * <p>What one client may hold shrinks as the memory fills ({@link #leavesRoom}): many that hold on to theirs end up with
- * equal shares, and as large a share is free for whoever comes.
+ * <p>A client's allowance shrinks as the budget fills ({@link #leavesRoom}): clients that hold on to memory end up with
+ * equal shares, and one more such share stays free for a new client.
  */
 final class ByteBudget {
     private final long limit;
@@ -22,16 +21,16 @@ final class ByteBudget {
     }
 
     /**
-     * Whether a client that holds so many bytes may get more: not more than it may have alone, nor more than is left for
-     * all others. One that holds nothing may go beyond the limit, so that everybody gets on; but not beyond twice the limit,
-     * because thousands may come at the same moment.
+     * Whether a client that holds this many bytes may take more. It may hold neither more than its own maximum nor more
+     * than is left for all others. A client that holds nothing may exceed the limit, so that every client makes
+     * progress, but only up to twice the limit, because thousands may arrive at once.
      */
     boolean leavesRoom(long held, long heldMax) {
         long now = used.get();
         return held <= 0 ? now < 2 * limit : held < Math.min(heldMax, limit - now);
     }
 
-    /** Takes bytes whether they are left or not: they are there already. */
+    /** Charges bytes even beyond the limit, because they are already allocated. */
     void take(long bytes) {
         used.addAndGet(bytes);
     }

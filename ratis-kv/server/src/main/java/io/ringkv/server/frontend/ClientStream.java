@@ -29,13 +29,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One batch stream of one client.
+ * The batch stream of one client.
  *
- * <p>Everything that touches the call happens on one event loop: frames are handled there, and one drain task sends what was
- * answered since its last run, as few frames as possible. Answers may come from any thread.
+ * <p>Everything that touches the call runs on one event loop: frames are handled there, and a drain task sends all
+ * replies since its last run in as few frames as possible. Replies may come from any thread.
  *
- * <p>Bounds: no further frame is read while the unanswered requests exceed the credit, or results are not taken; reads wait
- * then ({@link #whenRoom}). A client that is silent, or takes nothing, for too long is cut off.
+ * <p>Flow control: no further frame is read while unanswered requests exceed the credit or the client is not reading
+ * its results; reads then wait ({@link #whenRoom}). A client that sends nothing or reads nothing for too long is
+ * disconnected.
  */
 final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySink {
     private static final Logger LOG = LoggerFactory.getLogger(ClientStream.class);
@@ -45,7 +46,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
 
     private final ServerCall<byte[], WireBuffer> call;
     private final EventExecutor loop;
-    private final RequestDispatcher door;
+    private final RequestDispatcher dispatcher;
     private final Handshake handshake;
     private final ClientStreams streams;
 
@@ -64,21 +65,21 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private boolean clientFinished;
     private long ringEpochTold;
     private boolean sentSinceTick;
-    private int silentTicks;
+    private int idleTicks;
     private int stuckTicks;
 
     ClientStream(
             ServerCall<byte[], WireBuffer> call,
             EventExecutor loop,
-            RequestDispatcher door,
+            RequestDispatcher dispatcher,
             Handshake handshake,
             ClientStreams streams) {
         this.call = call;
         this.loop = loop;
-        this.door = door;
+        this.dispatcher = dispatcher;
         this.handshake = handshake;
         this.streams = streams;
-        FrontendContext context = door.context();
+        FrontendContext context = dispatcher.context();
         this.out = new OutboundFrames(FRAME_BYTES, context.settings().streamResultBytes(), context.resultBytes());
     }
 
@@ -88,7 +89,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         if (streams.admit(this)) {
             receive();
         } else {
-            door.context().metrics().streamRefused();
+            dispatcher.context().metrics().streamRefused();
             failNow(streams.tooMany());
         }
     }
@@ -134,7 +135,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
             lease.answered();
         }
         if (open) {
-            out.add(request, answer, door.context().requestBytes().percentUsed());
+            out.add(request, answer, dispatcher.context().requestBytes().percentUsed());
         }
         // Last: a call that its client has finished is closed when nothing is unanswered and nothing is to be sent.
         unanswered.decrementAndGet();
@@ -169,9 +170,9 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         runOnLoop(() -> failNow(refusal));
     }
 
-    /** A heartbeat interval went by. */
-    void tick(StreamTimeouts patience) {
-        runOnLoop(() -> tickNow(patience));
+    /** Called once per heartbeat interval. */
+    void tick(StreamTimeouts timeouts) {
+        runOnLoop(() -> tickNow(timeouts));
     }
 
     long arrivingBytes() {
@@ -193,8 +194,8 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         if (!open) {
             return;
         }
-        silentTicks = 0;
-        door.context().metrics().frameReceived();
+        idleTicks = 0;
+        dispatcher.context().metrics().frameReceived();
         if (frame.length > Limits.MAX_FRAME_BYTES) {
             failNow(Refusal.of(
                     ErrorCode.FRAME_TOO_LARGE,
@@ -230,22 +231,22 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         }
         unanswered.addAndGet(requests.size());
         requests.forEach(request -> unansweredBytes.addAndGet(request.heldBytes()));
-        FrameLease lease = FrameLease.take(door.context().requestBytes(), frame.length, requests.size());
+        FrameLease lease = FrameLease.take(dispatcher.context().requestBytes(), frame.length, requests.size());
         if (lease == null) {
-            Refusal refusal = door.context().noMemoryForRequests();
-            requests.forEach(request -> door.refuse(request, this, refusal));
+            Refusal refusal = dispatcher.context().noMemoryForRequests();
+            requests.forEach(request -> dispatcher.refuse(request, this, refusal));
             return;
         }
         for (RequestHeader request : requests) {
             request.lease = lease;
-            door.handle(request, this);
+            dispatcher.handle(request, this);
         }
     }
 
     private boolean welcome(Hello hello) {
         Refusal refusal = handshake.check(hello);
         if (refusal != null) {
-            door.context().metrics().streamRefused();
+            dispatcher.context().metrics().streamRefused();
             failNow(refusal);
             return false;
         }
@@ -260,7 +261,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     }
 
     private void malformed(String sentence) {
-        door.context().metrics().malformedFrame();
+        dispatcher.context().metrics().malformedFrame();
         streams.logMalformed(sentence);
         failNow(Refusal.of(ErrorCode.MALFORMED_FRAME, sentence));
     }
@@ -279,7 +280,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         closed();
     }
 
-    /** Sends what there is, as long as the transport takes it; then sees to those that wait for that. */
+    /** Sends pending frames while the transport accepts them, then resumes the reads that were waiting for room. */
     private void drain() {
         drainScheduled.set(false);
         if (!open) {
@@ -297,7 +298,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
             out.recycle(frame);
             sentSinceTick = true;
             stuckTicks = 0;
-            door.context().metrics().frameSent();
+            dispatcher.context().metrics().frameSent();
             ready = call.isReady();
         }
         runWaiting();
@@ -319,7 +320,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     }
 
     private void receiveIfRoom() {
-        FrontendContext context = door.context();
+        FrontendContext context = dispatcher.context();
         if (open
                 && !receiving
                 && context.requestBytes()
@@ -334,28 +335,28 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         call.request(1);
     }
 
-    private void tickNow(StreamTimeouts patience) {
+    private void tickNow(StreamTimeouts timeouts) {
         if (!open) {
             return;
         }
-        // In ticks, not in time: after a pause of this process the client gets its full share again.
-        int silentTicksMax = arriving.bytes() > 0 ? patience.arrivingTicks() : patience.silentTicks();
-        silentTicks = receiving && !clientFinished ? silentTicks + 1 : 0;
+        // Count ticks rather than time, so that a pause of this process does not count against the client.
+        int idleTicksMax = arriving.bytes() > 0 ? timeouts.arrivingTicks() : timeouts.idleTicks();
+        idleTicks = receiving && !clientFinished ? idleTicks + 1 : 0;
         stuckTicks = out.isEmpty() || call.isReady() ? 0 : stuckTicks + 1;
-        if (stuckTicks > patience.stuckTicks()) {
-            door.context().metrics().streamStuck();
+        if (stuckTicks > timeouts.stuckTicks()) {
+            dispatcher.context().metrics().streamStuck();
             call.sendMessage(FrameMarshallers.RESET);
             closed();
             return;
         }
-        if (silentTicks > silentTicksMax) {
-            String sentence = "The client said nothing whole for " + silentTicks + " heartbeats";
+        if (idleTicks > idleTicksMax) {
+            String sentence = "The client sent no complete frame for " + idleTicks + " heartbeats";
             failNow(Refusal.of(ErrorCode.CONNECTION_LOST, sentence));
             return;
         }
         if (welcomed) {
             if (!sentSinceTick) {
-                out.addSignOfLife();
+                out.addKeepalive();
             }
             sentSinceTick = false;
             tellRingEpoch();
@@ -399,7 +400,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         try {
             loop.execute(action);
         } catch (RejectedExecutionException e) {
-            LOG.debug("event=answers-dropped reason=\"the process stops\"");
+            LOG.debug("event=replies-dropped reason=\"the process is stopping\"");
         }
     }
 }

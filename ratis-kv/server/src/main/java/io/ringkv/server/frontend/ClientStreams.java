@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The batch streams that are open, and the unary calls whose request is not here yet or whose answer is not taken.
+ * Tracks the open batch streams, and the unary calls whose request has not arrived or whose reply has not been read.
  * Thread-safe.
  */
 final class ClientStreams {
@@ -23,23 +23,26 @@ final class ClientStreams {
     private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
     private final Set<UnaryCall> arriving = ConcurrentHashMap.newKeySet();
-    private final UnreadReplyBudget untaken;
+    private final UnreadReplyBudget unreadReplies;
 
     /**
      * No streams yet.
      *
      * @param clock for the rate of log lines
-     * @param resultBytes memory for results that their clients have not taken
+     * @param resultBytes memory for results that their clients have not read
      */
     ClientStreams(FrontendSettings settings, FrontendMetrics metrics, NanoClock clock, ByteBudget resultBytes) {
         this.settings = settings;
         this.metrics = metrics;
         this.clock = clock;
-        this.untaken = new UnreadReplyBudget(resultBytes);
+        this.unreadReplies = new UnreadReplyBudget(resultBytes);
         this.lastLoggedNanos = clock.nanos() - LOG_INTERVAL_NANOS;
     }
 
-    /** Logs a stream that was closed for what it sent, once a second at most: a stranger decides how many there are. */
+    /**
+     * Logs a stream that was closed for a malformed frame, at most once a second, because any remote peer can cause
+     * these.
+     */
     void logMalformed(String sentence) {
         long now = clock.nanos();
         synchronized (this) {
@@ -71,9 +74,9 @@ final class ClientStreams {
         arriving.remove(call);
     }
 
-    /** Answers of unary calls. */
-    UnreadReplyBudget untaken() {
-        return untaken;
+    /** The budget for unread replies of unary calls. */
+    UnreadReplyBudget unreadReplies() {
+        return unreadReplies;
     }
 
     Refusal tooMany() {
@@ -94,15 +97,15 @@ final class ClientStreams {
         return count.get();
     }
 
-    /** A heartbeat interval went by. */
+    /** Called once per heartbeat interval. */
     void tick(FrontendContext context) {
         long arrivingBytes =
                 open.stream().mapToLong(ClientStream::arrivingBytes).sum()
                         + arriving.stream().mapToLong(UnaryCall::arrivingBytes).sum();
-        StreamTimeouts patience = StreamTimeouts.of(arrivingBytes, context);
-        open.forEach(stream -> stream.tick(patience));
-        arriving.forEach(call -> call.tick(patience));
-        untaken.tick(patience);
+        StreamTimeouts timeouts = StreamTimeouts.of(arrivingBytes, context);
+        open.forEach(stream -> stream.tick(timeouts));
+        arriving.forEach(call -> call.tick(timeouts));
+        unreadReplies.tick(timeouts);
     }
 
     void ringEpochChanged() {

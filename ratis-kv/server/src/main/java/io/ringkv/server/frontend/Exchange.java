@@ -6,9 +6,9 @@ import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.RequestHeader;
 
 /**
- * One request on its way through the server, from its arrival to its answer.
+ * Tracks one request from its arrival to its reply.
  *
- * <p>Answered once: a second answer would be taken for that of another request, so it is dropped.
+ * <p>A request is answered once. A second reply is dropped, because the client could match it to another request.
  */
 public final class Exchange {
     private final RequestHeader request;
@@ -38,7 +38,7 @@ public final class Exchange {
         return type;
     }
 
-    /** Reading of the door's clock after which nobody waits for the answer. */
+    /** Reading of the frontend's clock after which the client no longer waits for the reply. */
     public long deadlineNanos() {
         return arrivedNanos + request.budgetMillisOrDefault() * 1_000_000;
     }

@@ -4,8 +4,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of one received frame. Requests refer to their bodies inside the frame, so all of it stays until the last one
- * is answered; the budget is charged accordingly, and for the objects that each request needs besides.
+ * Accounts for the memory of one received frame. Requests refer to their bodies inside the frame, so all of it stays
+ * until the last one is answered; the budget is charged accordingly, and for the objects that each request needs
+ * besides.
  */
 public final class FrameLease {
     /**

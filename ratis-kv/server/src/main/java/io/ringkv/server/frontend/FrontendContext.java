@@ -4,15 +4,15 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 
 /**
- * What all parts of a server's door share.
+ * The state shared by all parts of a server's frontend.
  *
- * @param settings bounds
- * @param clock for budgets
+ * @param settings limits
+ * @param clock for deadlines
  * @param metrics counters
- * @param records newer shard records for those who ask the wrong replica
- * @param quorum tells of shards that can have no leader
+ * @param records adds newer shard records to the rejections of misrouted requests
+ * @param quorum detects shards that cannot elect a leader
  * @param requestBytes memory for unanswered requests
- * @param resultBytes memory for results that their clients have not taken
+ * @param resultBytes memory for results that clients have not read
  */
 public record FrontendContext(
         FrontendSettings settings,
@@ -23,7 +23,7 @@ public record FrontendContext(
         ByteBudget requestBytes,
         ByteBudget resultBytes) {
 
-    /** What a request is told when there is no memory for it. */
+    /** The rejection of a request for which there is no memory. */
     Refusal noMemoryForRequests() {
         return Refusal.busy(
                 ErrorCode.OVERLOADED,
@@ -32,11 +32,11 @@ public record FrontendContext(
                 settings.retryAfterMillis());
     }
 
-    /** What a read is told when there is no memory for its result, and its client is not to wait. */
+    /** The rejection of a read whose result does not fit in memory and whose client cannot wait. */
     public Refusal noMemoryForResults() {
         return Refusal.busy(
                 ErrorCode.OVERLOADED,
-                "Results that clients have not taken take " + resultBytes.used() + " bytes; the limit is "
+                "Results that clients have not read yet take " + resultBytes.used() + " bytes; the limit is "
                         + resultBytes.limit() + ", and each client has a share of it",
                 settings.retryAfterMillis());
     }

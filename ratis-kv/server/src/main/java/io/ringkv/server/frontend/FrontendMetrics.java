@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** What the door counts. Meters exist from the first time they are used. Thread-safe. */
+/** The frontend's metrics. Request timers are registered on first use. Thread-safe. */
 public final class FrontendMetrics {
     private record Kind(OperationType type, ErrorFamily outcome) {}
 
@@ -29,13 +29,13 @@ public final class FrontendMetrics {
     public FrontendMetrics(MeterRegistry registry) {
         this.registry = registry;
         malformedFrames = Counter.builder("ringkv_frontend_malformed_frames_total")
-                .description("Frames that were not a message of the protocol; each closed its stream")
+                .description("Malformed frames; each one closed its stream")
                 .register(registry);
         refusedStreams = Counter.builder("ringkv_frontend_refused_streams_total")
                 .description("Streams refused at their first frame")
                 .register(registry);
         stuckStreams = Counter.builder("ringkv_frontend_stuck_streams_total")
-                .description("Streams and calls cut off because their client took nothing")
+                .description("Streams and calls that were reset because the client did not read its replies")
                 .register(registry);
         framesIn = Counter.builder("ringkv_frontend_received_frames_total")
                 .description("Frames received on batch streams")
@@ -49,16 +49,16 @@ public final class FrontendMetrics {
     /** Shows how much memory unanswered requests take, and results that wait for their clients. */
     void watch(ByteBudget requestBytes, ByteBudget resultBytes) {
         Gauge.builder("ringkv_frontend_result_bytes", resultBytes, ByteBudget::used)
-                .description("Memory taken by results that their clients have not taken yet")
+                .description("Memory used by results that clients have not read yet")
                 .register(registry);
         Gauge.builder("ringkv_frontend_request_bytes", requestBytes, ByteBudget::used)
-                .description("Memory taken by requests that are not answered yet")
+                .description("Memory used by unanswered requests")
                 .register(registry);
     }
 
     void answered(OperationType type, ErrorFamily outcome, long nanos) {
         Kind kind = new Kind(type, outcome);
-        // Asked first, because the other way may lock, and this is done for every request.
+        // Try a plain get first: computeIfAbsent may lock, and this runs for every request.
         Timer known = requests.get(kind);
         Timer timer = known == null ? requests.computeIfAbsent(kind, this::timer) : known;
         timer.record(nanos, TimeUnit.NANOSECONDS);

@@ -1,19 +1,19 @@
 package io.ringkv.server.frontend;
 
 /**
- * Bounds of the door.
+ * Limits and timeouts of the frontend.
  *
- * @param streamCreditBytes bytes of unanswered requests a client may have on one stream
- * @param streamResultBytes results made but not sent on one stream, beyond which no further read is carried out for it
- * @param requestBytesMax memory for unanswered requests of all clients together
- * @param streamsMax most batch streams
- * @param heartbeatMillis each side sends something at least this often
- * @param silenceMillis a stream whose client says nothing for so long, or takes nothing, is closed
- * @param retryAfterMillis what a refused client is told to wait
- * @param sweepMillis how often requests that wait are looked at for the end of their budget
- * @param replicaWaitMillis how long a session read waits here for the revision its client has seen, at most
- * @param leaderlessMillis without a leader for so long, much longer than any election takes, a shard counts as one that can
- *     have none
+ * @param streamCreditBytes bytes of unanswered requests that a client may have on one stream
+ * @param streamResultBytes bytes of unsent results on one stream, beyond which its reads are paused
+ * @param requestBytesMax memory for the unanswered requests of all clients
+ * @param streamsMax maximum number of batch streams
+ * @param heartbeatMillis each side sends a frame at least this often
+ * @param idleTimeoutMillis a stream is closed if its client sends nothing, or reads nothing, for this long
+ * @param retryAfterMillis the retry delay suggested to a rejected client
+ * @param sweepMillis how often waiting requests are checked for expired deadlines
+ * @param replicaWaitMillis how long a session read may wait for the revision that its client has seen
+ * @param leaderlessMillis a shard without a leader for this long, far longer than an election, counts as having lost
+ *     its quorum
  */
 public record FrontendSettings(
         int streamCreditBytes,
@@ -21,7 +21,7 @@ public record FrontendSettings(
         long requestBytesMax,
         int streamsMax,
         int heartbeatMillis,
-        int silenceMillis,
+        int idleTimeoutMillis,
         int retryAfterMillis,
         int sweepMillis,
         int replicaWaitMillis,
@@ -33,14 +33,14 @@ public record FrontendSettings(
         requirePositive("requestBytesMax", requestBytesMax);
         requirePositive("streamsMax", streamsMax);
         requirePositive("heartbeatMillis", heartbeatMillis);
-        requirePositive("silenceMillis", silenceMillis);
+        requirePositive("idleTimeoutMillis", idleTimeoutMillis);
         requirePositive("retryAfterMillis", retryAfterMillis);
         requirePositive("sweepMillis", sweepMillis);
         requirePositive("leaderlessMillis", leaderlessMillis);
         requirePositive("replicaWaitMillis", replicaWaitMillis);
     }
 
-    /** The same with another patience of session reads. */
+    /** Returns a copy with another wait limit for session reads. */
     public FrontendSettings withReplicaWaitMillis(int millis) {
         return new FrontendSettings(
                 streamCreditBytes,
@@ -48,7 +48,7 @@ public record FrontendSettings(
                 requestBytesMax,
                 streamsMax,
                 heartbeatMillis,
-                silenceMillis,
+                idleTimeoutMillis,
                 retryAfterMillis,
                 sweepMillis,
                 millis,

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The first frames of a stream: whether two processes may talk, and how. Thread-safe. */
+/** Validates the hello frame of a stream and negotiates the protocol version. Thread-safe. */
 final class Handshake {
     /** Protocol versions this release speaks. */
     static final int PROTOCOL_LOWEST = 1;
@@ -49,7 +49,7 @@ final class Handshake {
         return ringEpoch.getAsLong();
     }
 
-    /** Why this client is not let in; null when it is. */
+    /** Why this client is rejected; null if it is admitted. */
     @Nullable
     Refusal check(Hello hello) {
         Refusal wrongCluster = checkCluster(hello.getClusterId());
@@ -59,7 +59,7 @@ final class Handshake {
         if (hello.getServerId() != 0 && hello.getServerId() != server.value()) {
             return Refusal.of(
                     ErrorCode.WRONG_SERVER,
-                    "The client means server " + new ServerId(hello.getServerId()) + "; this is " + server);
+                    "The client expects server " + new ServerId(hello.getServerId()) + "; this is " + server);
         }
         if (chosenProtocol(hello.getProtocol()) == 0) {
             return Refusal.of(
@@ -73,12 +73,12 @@ final class Handshake {
         if (idBytes != 0 && idBytes != RequestHeader.CLIENT_ID_BYTES) {
             return Refusal.of(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The client id has " + idBytes + " bytes; expected are " + RequestHeader.CLIENT_ID_BYTES);
+                    "The client id has " + idBytes + " bytes; expected " + RequestHeader.CLIENT_ID_BYTES);
         }
         return null;
     }
 
-    /** Why a client that believes in this cluster is not let in; null when it is. An empty id is first contact. */
+    /** Why a client that expects this cluster is rejected; null if it is admitted. An empty id means first contact. */
     @Nullable
     Refusal checkCluster(ByteString named) {
         ClusterId own = cluster.get();
@@ -88,7 +88,7 @@ final class Handshake {
         if (!named.isEmpty() && !named.equals(IdMessages.toBytes(own))) {
             return Refusal.of(
                     ErrorCode.WRONG_CLUSTER,
-                    "The client means cluster " + text(named) + "; this server belongs to " + own);
+                    "The client expects cluster " + text(named) + "; this server belongs to " + own);
         }
         return null;
     }

@@ -24,14 +24,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The service Kv of one server.
+ * The {@code Kv} gRPC service of one server.
  *
- * <p>Whoever owns it calls {@link #tick} every heartbeat interval and {@link #sweep} every sweep interval, and {@link
- * #ringEpochChanged} when the shard map changed. Thread-safe.
+ * <p>Its owner must call {@link #tick} every heartbeat interval, {@link #sweep} every sweep interval, and
+ * {@link #ringEpochChanged} when the shard map changes. Thread-safe.
  */
 public final class KvService {
     private final EventLoopGroup loops;
-    private final RequestDispatcher door;
+    private final RequestDispatcher dispatcher;
     private final Handshake handshake;
     private final ClientStreams streams;
     private final RevisionWaits revisionWaits;
@@ -52,25 +52,25 @@ public final class KvService {
                 () -> ringEpoch(parts.shardMaps()));
         ReadExecutor reads = new ReadExecutor(
                 context, parts.barrier(), revisionWaits, new HeavyReadQueue(parts.heavyReads()), parts.freshness());
-        this.door = new RequestDispatcher(context, parts.host(), parts.batchers(), reads, parts.disk());
+        this.dispatcher = new RequestDispatcher(context, parts.host(), parts.batchers(), reads, parts.disk());
     }
 
     /**
-     * What the service is made of.
+     * The service's dependencies.
      *
      * @param loops event loops the listener lives on
      * @param host replicas
      * @param batchers where writes go
      * @param barrier where linearizable reads go
-     * @param heavyReads a few threads for pages and reads of many keys
+     * @param heavyReads a few threads for scans and large multi-gets
      * @param freshness age of unconfirmed state
      * @param shardMaps newest shard map
      * @param cluster cluster of the server, null before it has joined one
      * @param server id of the server
      * @param software name and version
-     * @param settings bounds
+     * @param settings limits
      * @param metrics counters
-     * @param clock for budgets
+     * @param clock for deadlines
      * @param disk whether data may grow
      */
     public record Parts(
@@ -89,10 +89,10 @@ public final class KvService {
             NanoClock clock,
             DiskWatch disk) {}
 
-    /** Makes the service; it refuses everything until {@link #setState} says that it serves. */
+    /** Creates the service. It rejects all requests until {@link #setState} switches it to serving. */
     public static KvService of(Parts parts) {
         ByteBudget requestBytes = new ByteBudget(parts.settings().requestBytesMax());
-        // As much again for the way back.
+        // Results get a budget of the same size.
         ByteBudget resultBytes = new ByteBudget(parts.settings().requestBytesMax());
         parts.metrics().watch(requestBytes, resultBytes);
         return new KvService(
@@ -108,13 +108,13 @@ public final class KvService {
                         resultBytes));
     }
 
-    /** What a listener adds to offer the service. */
+    /** Returns the service definition to register with a listener. */
     public ServerServiceDefinition bind() {
         MethodDescriptor<byte[], WireBuffer> stream = KvGrpc.getStreamMethod().toBuilder(
                         FrameMarshallers.RECEIVED, FrameMarshallers.SENT)
                 .build();
-        // As if there could be several answers, which is the same on the wire: gRPC sends a single one only when the
-        // call is closed, and a closed call cannot be reset.
+        // Declared as server streaming, which is the same on the wire: gRPC sends a unary reply only when the call is
+        // closed, and a closed call cannot be reset.
         MethodDescriptor<byte[], WireBuffer> execute = KvGrpc.getExecuteMethod().toBuilder(
                         FrameMarshallers.RECEIVED, FrameMarshallers.SENT)
                 .setType(MethodDescriptor.MethodType.SERVER_STREAMING)
@@ -122,12 +122,13 @@ public final class KvService {
         return ServerServiceDefinition.builder(KvGrpc.SERVICE_NAME)
                 // Each lives on the loop that runs this, so that answers are sent where frames are read.
                 .addMethod(stream, (call, headers) -> {
-                    ClientStream client = new ClientStream(call, EventLoops.running(loops), door, handshake, streams);
+                    ClientStream client =
+                            new ClientStream(call, EventLoops.running(loops), dispatcher, handshake, streams);
                     client.start();
                     return client;
                 })
                 .addMethod(execute, (call, headers) -> {
-                    UnaryCall client = new UnaryCall(call, EventLoops.running(loops), door, handshake, streams);
+                    UnaryCall client = new UnaryCall(call, EventLoops.running(loops), dispatcher, handshake, streams);
                     client.start();
                     return client;
                 })
@@ -136,19 +137,19 @@ public final class KvService {
 
     /** Whether requests are taken from now on. */
     public void setState(ServingState state) {
-        door.setState(state);
+        dispatcher.setState(state);
     }
 
     public ServingState state() {
-        return door.state();
+        return dispatcher.state();
     }
 
-    /** Signs of life, and the end of streams that give none. */
+    /** Sends keepalives and closes idle streams. */
     public void tick() {
-        streams.tick(door.context());
+        streams.tick(dispatcher.context());
     }
 
-    /** Answers requests whose budget ended while they waited. */
+    /** Rejects waiting requests whose deadline has passed. */
     public void sweep() {
         batchers.sweep(host);
         revisionWaits.sweep();
@@ -161,7 +162,7 @@ public final class KvService {
 
     /** Memory taken by requests that are not answered yet; 0 = all are. */
     public long unansweredBytes() {
-        return door.context().requestBytes().used();
+        return dispatcher.context().requestBytes().used();
     }
 
     /** Batch streams that are open. */

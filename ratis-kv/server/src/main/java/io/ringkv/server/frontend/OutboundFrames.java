@@ -7,11 +7,11 @@ import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers of one stream that wait to be sent, encoded already: the bytes of a {@code ServerFrame} grow with every answer,
- * until the sender takes it, and is charged for until it says that the client did ({@link #taken}). Bounded by its users:
- * they stop making results when {@link #hasRoom} says so.
+ * Buffers the encoded replies of one stream until they are sent. Each reply is appended to the bytes of a
+ * {@code ServerFrame}, and counts against the budget until the sender reports that the client has read it
+ * ({@link #taken}). Callers bound the buffer by producing no more results once {@link #hasRoom} returns false.
  *
- * <p>Thread-safe: answers come from any thread, frames are taken by one.
+ * <p>Thread-safe: any thread adds replies, and one thread takes frames.
  */
 final class OutboundFrames {
     private static final int REPLIES = 2;
@@ -27,7 +27,7 @@ final class OutboundFrames {
     private final ArrayDeque<WireBuffer> full = new ArrayDeque<>();
     private WireBuffer filling = new WireBuffer();
     private @Nullable WireBuffer spare;
-    private boolean somethingToSay;
+    private boolean hasPending;
     private long pong;
     private long ringEpoch;
     private long bytes;
@@ -56,7 +56,7 @@ final class OutboundFrames {
         int added = filling.length() - before;
         bytes += added;
         shared.take(added);
-        somethingToSay = true;
+        hasPending = true;
         if (filling.length() >= frameBytes) {
             full.addLast(filling);
             filling = takeSpare();
@@ -66,31 +66,31 @@ final class OutboundFrames {
     /** Sends this number with the next frame, in place of an earlier one that was not sent yet. */
     synchronized void addPong(long number) {
         pong = number;
-        somethingToSay = true;
+        hasPending = true;
     }
 
     /** Tells of a newer shard map with the next frame. */
     synchronized void addRingEpoch(long epoch) {
         ringEpoch = epoch;
-        somethingToSay = true;
+        hasPending = true;
     }
 
-    /** Sends a frame even if there is nothing to say: a sign of life. */
-    synchronized void addSignOfLife() {
-        somethingToSay = true;
+    /** Sends a frame even if it is empty, as a keepalive. */
+    synchronized void addKeepalive() {
+        hasPending = true;
     }
 
     /** Whether there is nothing to send. */
     synchronized boolean isEmpty() {
-        return full.isEmpty() && !somethingToSay;
+        return full.isEmpty() && !hasPending;
     }
 
-    /** Whether further results may be made for the client, given what it has not taken and what others hold. */
+    /** Whether further results may be produced for the client, given what it has not read and what others hold. */
     synchronized boolean hasRoom() {
         return shared.leavesRoom(bytes, bytesMax);
     }
 
-    /** The client has taken all frames that were sent. */
+    /** Called when the client has read all frames that were sent. */
     synchronized void taken() {
         release(sentBytes);
         sentBytes = 0;
@@ -114,12 +114,12 @@ final class OutboundFrames {
     synchronized @Nullable WireBuffer poll() {
         WireBuffer frame = full.pollFirst();
         if (frame == null) {
-            if (!somethingToSay) {
+            if (!hasPending) {
                 return null;
             }
             frame = filling;
             filling = takeSpare();
-            somethingToSay = false;
+            hasPending = false;
             sentBytes += frame.length();
             frame.writeVarint(PONG, pong);
             frame.writeVarint(RING_EPOCH, ringEpoch);

@@ -7,12 +7,12 @@ import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
 
 /**
- * Tells a replica that merely does not lead from one whose shard can have no leader, so that callers hear of that at once
- * instead of searching until their time is over.
+ * Distinguishes a replica that merely is not the leader from one whose shard cannot elect a leader, so that clients
+ * fail fast instead of retrying until their deadline.
  *
- * <p>Says so only where this replica knows of no leader, and either the shard map shows that too few of the voters are up, or
- * there has been no leader for much longer than any election takes. Only refusals that left no trace in a log are reworded:
- * the code stands for "not applied".
+ * <p>It reports a lost quorum only if this replica knows no leader, and either the shard map shows too few voters up or
+ * there has been no leader for far longer than an election takes. Only rejections of requests that were not appended to
+ * a log are replaced, because QUORUM_LOST means "not applied".
  *
  * <p>Thread-safe.
  */
@@ -22,7 +22,9 @@ public final class QuorumLossDetector {
     private final ShardMapSource source;
     private final int leaderlessMillis;
 
-    /** @param leaderlessMillis without a leader for so long, a shard counts as one that can have none */
+    /**
+     * @param leaderlessMillis a shard without a leader for this long counts as having lost its quorum
+     */
     QuorumLossDetector(ShardMapSource source, int leaderlessMillis) {
         this.source = source;
         this.leaderlessMillis = leaderlessMillis;
@@ -56,6 +58,6 @@ public final class QuorumLossDetector {
         return leaderless < leaderlessMillis
                 ? ""
                 : "Shard " + replica.shard() + " has had no leader for " + leaderless / MILLIS_PER_SECOND
-                        + " s, as far as is known here";
+                        + " s, as far as this server knows";
     }
 }

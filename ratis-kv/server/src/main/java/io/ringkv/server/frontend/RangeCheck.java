@@ -6,7 +6,7 @@ import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a shard holds the keys of an operation, by the range it has applied. */
+/** Checks that the keys of an operation are within the token range that a shard has applied. */
 public final class RangeCheck {
     private RangeCheck() {}
 

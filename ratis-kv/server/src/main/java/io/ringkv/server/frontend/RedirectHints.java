@@ -9,7 +9,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import org.jspecify.annotations.Nullable;
 
-/** Adds to a refusal the shard record its sender should have gone by, so that a redirect takes one hop. Thread-safe. */
+/** Adds the current shard record to a rejection, so that a redirect takes one hop. Thread-safe. */
 public final class RedirectHints {
     private final ShardMapSource source;
 
@@ -27,10 +27,10 @@ public final class RedirectHints {
     }
 
     /**
-     * Whether the life of the shard that a request is meant for is over, by the map. A replica of it may have come back and
-     * not have been told yet; it may even have found a majority of its like.
+     * Whether the shard map shows that the request's incarnation has been superseded. A replica of the old incarnation
+     * may have restarted without knowing that, and may even have formed a majority with other old replicas.
      */
-    boolean isOver(RequestHeader request) {
+    boolean isSuperseded(RequestHeader request) {
         ShardRecord known = find(request);
         return known != null && known.incarnation() > request.incarnation;
     }

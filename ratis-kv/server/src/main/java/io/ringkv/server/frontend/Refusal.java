@@ -7,14 +7,14 @@ import io.ringkv.rpc.ShardRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a request is not served.
+ * The reason why a request is rejected.
  *
- * @param code what kind of refusal it is
+ * @param code the error code
  * @param message {@code CODE: sentence. cause. what to do next.}
- * @param notAppended true when this attempt certainly left no trace in a log
- * @param retryAfterMillis how long to stay away; 0 = nothing said
- * @param leader who leads the shard, when known
- * @param newerRecord record of the shard to ask instead; null when the sender's is as new
+ * @param notAppended true if this attempt was definitely not appended to a log
+ * @param retryAfterMillis suggested retry delay; 0 if there is none
+ * @param leader the shard's leader, if known
+ * @param newerRecord the shard record to use instead; null if the sender's is current
  */
 public record Refusal(
         ErrorCode code,

@@ -4,15 +4,15 @@ import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.RequestHeader;
 
-/** Where the answers of requests go: a batch stream, or a unary call. All methods may be called by any thread. */
+/** The destination of replies: a batch stream or a unary call. All methods may be called by any thread. */
 public interface ReplySink extends ReplyTarget {
     /** Who asks, for fairness between clients; compared by equals. */
     Object client();
 
-    /** Gathers an answer; {@link #flush} sends it. Dropped when the caller is gone. */
+    /** Buffers a reply; {@link #flush} sends it. Dropped when the caller is gone. */
     void send(RequestHeader request, EncodedReply answer);
 
-    /** Whether somebody still waits for answers. */
+    /** Whether the client is still waiting for replies. */
     boolean isOpen();
 
     /** Whether further results may be made for this caller; false when enough of them wait to be sent already. */

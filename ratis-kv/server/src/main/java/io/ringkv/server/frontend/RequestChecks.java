@@ -8,7 +8,7 @@ import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.log.LogOperationType;
 import org.jspecify.annotations.Nullable;
 
-/** Checks of a request that need nothing but the request. Pure. */
+/** Validates a request on its own, without any server state. Pure. */
 final class RequestChecks {
     private RequestChecks() {}
 
@@ -60,21 +60,22 @@ final class RequestChecks {
         if (request.shard < 1) {
             return Refusal.of(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The shard number is " + Integer.toUnsignedString(request.shard) + "; it is 1 or more");
+                    "The shard number is " + Integer.toUnsignedString(request.shard) + "; it must be 1 or more");
         }
         if (request.incarnation < 1) {
             return Refusal.of(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The incarnation is " + Integer.toUnsignedString(request.incarnation) + "; it is 1 or more");
+                    "The incarnation is " + Integer.toUnsignedString(request.incarnation) + "; it must be 1 or more");
         }
         if (request.keyspace != 0) {
             return Refusal.of(
                     ErrorCode.OPERATION_UNSUPPORTED,
-                    "The keyspace is " + Long.toUnsignedString(request.keyspace) + "; this release knows 0 only");
+                    "The keyspace is " + Long.toUnsignedString(request.keyspace) + "; this release supports only 0");
         }
         if (request.hasRequestKey) {
             return Refusal.of(
-                    ErrorCode.OPERATION_UNSUPPORTED, "The request has a request key, which this release does not take");
+                    ErrorCode.OPERATION_UNSUPPORTED,
+                    "The request has a request key, which this release does not support");
         }
         return isRead(type) ? checkRead(request) : checkSession(request, type);
     }
@@ -85,22 +86,22 @@ final class RequestChecks {
                 ? null
                 : Refusal.of(
                         ErrorCode.INVALID_ARGUMENT,
-                        "The consistency is " + request.consistency + "; known are 0 (linearizable), 1 (session) and 2"
-                                + " (stale)");
+                        "The consistency is " + request.consistency
+                                + "; valid values are 0 (linearizable), 1 (session) and 2 (stale)");
     }
 
     private static @Nullable Refusal checkSession(RequestHeader request, OperationType type) {
         if (!request.hasValidClientId()) {
             return Refusal.of(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The client id is not valid; it has " + RequestHeader.CLIENT_ID_BYTES + " bytes, not all 0");
+                    "The client id is not valid; it must have " + RequestHeader.CLIENT_ID_BYTES + " bytes, not all 0");
         }
         if (type == OperationType.OPERATION_TYPE_OPEN) {
             return null;
         }
         boolean isWrite = logType(type).isWrite();
         if (request.session == 0 && (!isWrite || request.clientId == null)) {
-            String needed = isWrite ? "a session, or a client id to open one" : "the session it is about";
+            String needed = isWrite ? "a session, or a client id to open one" : "the session to which it applies";
             return Refusal.of(ErrorCode.INVALID_ARGUMENT, OperationBody.nameOf(type) + " needs " + needed);
         }
         if (isWrite && request.sequence == 0) {
@@ -116,11 +117,11 @@ final class RequestChecks {
         return null;
     }
 
-    /** The type in the log of an operation that is no read. */
+    /** The log operation type of an operation that is not a read. */
     static LogOperationType logType(OperationType type) {
         LogOperationType known = LogOperationType.ofNumber(type.getNumber());
         if (known == null) {
-            throw new IllegalArgumentException("operation type: " + type + " (expected: one of the log)");
+            throw new IllegalArgumentException("operation type: " + type + " (expected: a log operation)");
         }
         return known;
     }

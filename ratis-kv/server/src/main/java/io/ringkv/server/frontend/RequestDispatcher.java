@@ -23,13 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides about every request: refuses what must fail anyway, hands writes to the batcher of their shard and reads to
- * {@link ReadExecutor}.
+ * Validates each request and routes it: writes to the batcher of their shard, reads to {@link ReadExecutor}.
  *
- * <p>A refusal here is certain not to have left a trace in a log, and says so. Range and leadership are checked early to
- * spare a way through Raft; what counts is decided again when the operation is applied, or the read confirmed.
+ * <p>A request that is rejected here was definitely not appended to a log, and the reply says so. Range and leadership
+ * are checked early to save a Raft round trip; the authoritative checks happen when the operation is applied or the
+ * read is confirmed.
  *
- * <p>Threading: any thread; callers are event loops. Nothing here blocks.
+ * <p>Threading: called from event loops; nothing here blocks.
  */
 final class RequestDispatcher {
     private static final Logger LOG = LoggerFactory.getLogger(RequestDispatcher.class);
@@ -74,9 +74,9 @@ final class RequestDispatcher {
         } catch (RingKvException e) {
             refusal = Refusal.of(e);
         } catch (RuntimeException e) {
-            // Whatever went wrong may have gone wrong after the request was handed on.
+            // The error may have happened after the request was passed on, so its outcome is unknown.
             LOG.error("event=request-failed op={} shard={}", type, request.shard, e);
-            refusal = Refusal.of(ErrorCode.INTERNAL, "The server met an unexpected error")
+            refusal = Refusal.of(ErrorCode.INTERNAL, "The server hit an unexpected error")
                     .inDoubt();
         }
         if (refusal != null) {
@@ -84,7 +84,7 @@ final class RequestDispatcher {
         }
     }
 
-    /** Answers a request that is not even looked at. */
+    /** Rejects a request without examining it. */
     void refuse(RequestHeader request, ReplySink sink, Refusal refusal) {
         long now = context.clock().nanos();
         OperationType type = RequestChecks.clientOperation(request.type);
@@ -117,16 +117,16 @@ final class RequestDispatcher {
                             Refusal.of(
                                     ErrorCode.STALE_INCARNATION,
                                     "The request is meant for incarnation " + request.incarnation + " of shard "
-                                            + request.shard + "; here is " + replica.incarnation()),
+                                            + request.shard + "; this server has incarnation " + replica.incarnation()),
                             request);
         }
-        if (context.records().isOver(request)) {
+        if (context.records().isSuperseded(request)) {
             return context.records()
                     .withRecord(
                             Refusal.of(
                                     ErrorCode.STALE_INCARNATION,
                                     "Incarnation " + request.incarnation + " of shard " + request.shard
-                                            + " is over: the shard was recovered with loss"),
+                                            + " has been superseded: the shard was recovered with data loss"),
                             request);
         }
         if (RequestChecks.isRead(type)) {
@@ -196,14 +196,17 @@ final class RequestDispatcher {
         if (!view.running()) {
             refusal = Refusal.of(
                     ErrorCode.UNAVAILABLE,
-                    "The replica of shard " + replica.shard() + " is not running here but " + view.lifeCycle());
+                    "The replica of shard " + replica.shard() + " on this server is not running; its state is "
+                            + view.lifeCycle());
         } else if (view.leader()) {
             refusal = Refusal.busy(
                     ErrorCode.LEADER_NOT_READY,
                     "The replica of shard " + replica.shard() + " was just elected",
                     context.settings().retryAfterMillis());
         } else {
-            refusal = Refusal.of(ErrorCode.NOT_LEADER, "The replica of shard " + replica.shard() + " here follows")
+            refusal = Refusal.of(
+                            ErrorCode.NOT_LEADER,
+                            "The replica of shard " + replica.shard() + " on this server is not the leader")
                     .withLeader(view.leaderHint());
         }
         return context.records().withRecordIfNewer(context.quorum().explain(refusal, replica), request);

@@ -3,13 +3,13 @@ package io.ringkv.server.frontend;
 import io.ringkv.common.error.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
-/** Whether the server takes requests. */
+/** Whether the server accepts requests. */
 public enum ServingState {
     /** Replicas are being opened. */
     STARTING(ErrorCode.STARTING, "The server has not finished starting"),
-    /** Requests are taken. */
+    /** Requests are accepted. */
     SERVING(null, ""),
-    /** What was taken is finished, nothing new is. */
+    /** Admitted requests are finished; new ones are rejected. */
     STOPPING(ErrorCode.SHUTTING_DOWN, "The server is stopping");
 
     private final @Nullable ErrorCode refusal;

@@ -6,8 +6,8 @@ import io.ringkv.server.engine.EngineStats;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the session table of a shard from growing without bound: refuses at the door what would add to a full one. Never
- * evicts: a session forgotten too early could let a write happen twice.
+ * Bounds a shard's session table by rejecting, in the frontend, requests that would add to a full table. It never
+ * evicts: dropping a session too early could let a write be applied twice.
  */
 final class SessionTableLimit {
     private SessionTableLimit() {}
@@ -29,10 +29,10 @@ final class SessionTableLimit {
     }
 
     /**
-     * Decides about a question for the fate of a write, which leaves a result too if the write was never there. Clients need it most when
-     * the table is full, so it may take as much again.
+     * Decides about a RESOLVE, which also stores a result if the write never arrived. Clients need it most when the
+     * table is full, so it may use twice the limit.
      *
-     * @return why it is refused; null when it is not
+     * @return the rejection, or null if the request is admitted
      */
     static @Nullable Refusal checkResolve(EngineStats stats, int retryAfterMillis) {
         return checkBytes(stats, 2 * Limits.MAX_SESSION_BYTES, retryAfterMillis);

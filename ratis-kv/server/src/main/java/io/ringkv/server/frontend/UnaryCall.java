@@ -22,20 +22,20 @@ import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of {@code Execute}: a request and its answer. The call is touched on one event loop only.
+ * One unary {@code Execute} call. The call is touched on one event loop only.
  *
- * <p>Bounds: reads are refused while their client has too much to take from its other calls ({@link UnreadReplyBudget}). A call
- * whose request does not arrive, or whose answer is not taken, is ended.
+ * <p>Bounds: reads are refused while their client has too many unread replies on its other calls
+ * ({@link UnreadReplyBudget}). A call whose request does not arrive, or whose reply is not read, is ended.
  */
 final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     private static final int REPLY = 1;
 
     private final ServerCall<byte[], WireBuffer> call;
     private final EventExecutor loop;
-    private final RequestDispatcher door;
+    private final RequestDispatcher dispatcher;
     private final Handshake handshake;
     private final ClientStreams streams;
-    private final UnreadReplyBudget untaken;
+    private final UnreadReplyBudget unreadReplies;
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
     private final Object client;
     private volatile boolean open = true;
@@ -50,15 +50,15 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     UnaryCall(
             ServerCall<byte[], WireBuffer> call,
             EventExecutor loop,
-            RequestDispatcher door,
+            RequestDispatcher dispatcher,
             Handshake handshake,
             ClientStreams streams) {
         this.call = call;
         this.loop = loop;
-        this.door = door;
+        this.dispatcher = dispatcher;
         this.handshake = handshake;
         this.streams = streams;
-        this.untaken = streams.untaken();
+        this.unreadReplies = streams.unreadReplies();
         SocketAddress remote = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
         this.client = remote == null ? this : remote;
     }
@@ -69,7 +69,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
             fail(streams.tooMany().toException());
             return;
         }
-        // Makes the call ready again only when all of the answer is taken.
+        // Makes the call ready again only when the client has read the whole reply.
         call.setOnReadyThreshold(1);
         // One more than needed, so that gRPC notices a second message.
         call.request(2);
@@ -97,7 +97,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
         RequestHeader request = read.requests().get(0);
         Refusal wrongCluster = handshake.checkCluster(ByteString.copyFrom(read.clusterId()));
         if (wrongCluster != null) {
-            door.refuse(request, this, wrongCluster);
+            dispatcher.refuse(request, this, wrongCluster);
         } else {
             handle(request, message.length);
         }
@@ -105,11 +105,11 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     }
 
     private void handle(RequestHeader request, int messageBytes) {
-        request.lease = FrameLease.take(door.context().requestBytes(), messageBytes, 1);
+        request.lease = FrameLease.take(dispatcher.context().requestBytes(), messageBytes, 1);
         if (request.lease == null) {
-            door.refuse(request, this, door.context().noMemoryForRequests());
+            dispatcher.refuse(request, this, dispatcher.context().noMemoryForRequests());
         } else {
-            door.handle(request, this);
+            dispatcher.handle(request, this);
         }
     }
 
@@ -124,30 +124,30 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
         return arriving.bytes();
     }
 
-    /** A heartbeat interval went by, and the request is not here or the answer is not taken. */
-    void tick(StreamTimeouts patience) {
-        execute(() -> tickNow(patience));
+    /** Called once per heartbeat interval while the request has not arrived or the reply has not been read. */
+    void tick(StreamTimeouts timeouts) {
+        execute(() -> tickNow(timeouts));
     }
 
-    private void tickNow(StreamTimeouts patience) {
+    private void tickNow(StreamTimeouts timeouts) {
         ticks++;
-        int arrivingTicksMax = arriving.bytes() > 0 ? patience.arrivingTicks() : patience.silentTicks();
+        int arrivingTicksMax = arriving.bytes() > 0 ? timeouts.arrivingTicks() : timeouts.idleTicks();
         if (!received && ticks > arrivingTicksMax) {
             fail(new RingKvException(
                     ErrorCode.CONNECTION_LOST, "The request did not arrive within " + ticks + " heartbeats"));
-        } else if (sent && ticks > patience.stuckTicks()) {
+        } else if (sent && ticks > timeouts.stuckTicks()) {
             sent = false;
-            door.context().metrics().streamStuck();
+            dispatcher.context().metrics().streamStuck();
             call.sendMessage(FrameMarshallers.RESET);
         }
     }
 
-    /** Ends the call when the client has taken the answer; not before, because a closed call cannot be reset. */
+    /** Ends the call when the client has read the reply; not before, because a closed call cannot be reset. */
     @Override
     public void onReady() {
         if (sent && call.isReady()) {
             sent = false;
-            untaken.remove(this);
+            unreadReplies.remove(this);
             call.close(Status.OK, new Metadata());
         }
     }
@@ -156,7 +156,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     public void onCancel() {
         streams.remove(this);
         open = false;
-        untaken.remove(this);
+        unreadReplies.remove(this);
     }
 
     @Override
@@ -179,8 +179,9 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
             return;
         }
         WireBuffer buffer = new WireBuffer();
-        answer.writeTo(buffer, REPLY, request.id, door.context().requestBytes().percentUsed());
-        untaken.add(this, buffer.length());
+        answer.writeTo(
+                buffer, REPLY, request.id, dispatcher.context().requestBytes().percentUsed());
+        unreadReplies.add(this, buffer.length());
         reply = buffer;
     }
 
@@ -194,7 +195,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     private void execute(Runnable action) {
         try {
             loop.execute(action);
-        } catch (RejectedExecutionException theProcessStops) {
+        } catch (RejectedExecutionException processStopping) {
             open = false;
         }
     }
@@ -206,7 +207,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
 
     @Override
     public boolean hasRoom() {
-        return !open || untaken.leaveRoom(client);
+        return !open || unreadReplies.leaveRoom(client);
     }
 
     /** Never waits: nothing but a heartbeat would tell that others have given back memory. */
@@ -222,7 +223,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
             return;
         }
         if (!open) {
-            untaken.remove(this);
+            unreadReplies.remove(this);
             return;
         }
         open = false;
@@ -230,13 +231,13 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
         ticks = 0;
         call.sendHeaders(new Metadata());
         call.sendMessage(buffer);
-        // Now, in case the transport does not know of so low a threshold: it would not call again.
+        // Check now, because a transport that ignores such a low threshold would not call back.
         onReady();
     }
 
     private void malformed(String sentence) {
         if (open) {
-            door.context().metrics().malformedFrame();
+            dispatcher.context().metrics().malformedFrame();
             fail(new RingKvException(ErrorCode.MALFORMED_FRAME, sentence));
         }
     }

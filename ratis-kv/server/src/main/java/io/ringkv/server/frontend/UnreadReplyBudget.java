@@ -4,8 +4,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Answers of unary calls that their clients have not taken. They share the memory for results with those of streams; the
- * calls of one connection count as one client, because each alone holds little. Thread-safe.
+ * Accounts for replies of unary calls that clients have not read. They share the result budget with streams. All calls
+ * of one connection count as one client, because a single call holds little. Thread-safe.
  */
 final class UnreadReplyBudget {
     private final ByteBudget shared;
@@ -17,7 +17,7 @@ final class UnreadReplyBudget {
         this.shared = shared;
     }
 
-    /** Whether further results may be made for the client, given what it has not taken and what others hold. */
+    /** Whether further results may be produced for the client, given what it has not read and what others hold. */
     boolean leaveRoom(Object client) {
         return shared.leavesRoom(byClient.getOrDefault(client, 0L), shared.limit());
     }
@@ -29,7 +29,7 @@ final class UnreadReplyBudget {
         byCall.put(call, bytes);
     }
 
-    /** The answer was taken or dropped; harmless when there is none. */
+    /** Releases the call's reply, if any, once it has been read or dropped. */
     void remove(UnaryCall call) {
         Long bytes = byCall.remove(call);
         if (bytes != null) {
@@ -42,8 +42,8 @@ final class UnreadReplyBudget {
         shared.release(bytes);
     }
 
-    /** A heartbeat interval went by. */
-    void tick(StreamTimeouts patience) {
-        byCall.keySet().forEach(call -> call.tick(patience));
+    /** Called once per heartbeat interval. */
+    void tick(StreamTimeouts timeouts) {
+        byCall.keySet().forEach(call -> call.tick(timeouts));
     }
 }

@@ -10,7 +10,7 @@ import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
-/** A write that was let in; the batcher answers it. */
+/** An admitted client write, which the batcher will answer. */
 final class WriteRequest extends PendingWrite {
     private final Exchange exchange;
     private final FrontendContext context;
@@ -38,7 +38,7 @@ final class WriteRequest extends PendingWrite {
             answer.withRevisionSeen(revision);
         }
         if (!exchange.sink().hasRoom()) {
-            // Nobody reads; the record of a refused condition may be large, and duplicates go without it too.
+            // The client is not reading. The record of a failed condition may be large, and duplicates omit it too.
             answer.dropOptionalBody();
         }
         exchange.answer(answer, context.clock().nanos());

@@ -1,9 +1,9 @@
 /**
- * The door of a KV server for clients: the batch stream and the unary call of the service Kv.
+ * The client frontend of a KV server: the batch stream and the unary call of the {@code Kv} service.
  *
- * <p>Requests are checked here again, refused early where they must fail, and handed to the batcher (writes) or to the
- * read barrier (reads). On the way of an ordinary request there is no thread hop, no future, and no copy of its bytes
- * between the transport and the log entry.
+ * <p>Requests are validated again here, rejected early if they cannot succeed, and passed to the batcher (writes) or
+ * the read barrier (reads). An ordinary request involves no thread hop, no future, and no copy of its bytes between the
+ * transport and the log entry.
  */
 @NullMarked
 package io.ringkv.server.frontend;

@@ -7,13 +7,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a server must never forget about itself.
+ * The persistent identity of a server.
  *
- * @param id its identity, minted with the data directory and lost with it
+ * @param id its id, generated with the data directory and lost with it
  * @param cluster the cluster it belongs to; null before it has joined one
- * @param label its name for people, as registered; empty before it has joined
- * @param addresses how the others of the cluster know it; null before it has joined. Replicas are configured with these, and
- *     Raft does not notice when they change
+ * @param label its human-readable name, as registered; empty before it has joined
+ * @param addresses its advertised addresses; null before it has joined. Replicas are configured with these, and Raft
+ *     does not notice when they change
  */
 public record ServerIdentity(
         ServerId id,

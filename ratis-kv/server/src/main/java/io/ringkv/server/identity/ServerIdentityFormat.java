@@ -7,14 +7,14 @@ import io.ringkv.process.IdentityLines;
 import io.ringkv.process.ProcessAddresses;
 
 /**
- * A server's identity in its data directory, which holds besides:
+ * The format of the identity file in a server's data directory. The directory also holds:
  *
  * <pre>
  * ledger      which replicas it has, had and must not have again
- * shard-map   the newest shard map it heard of
+ * shard-map   the newest shard map it has received
  * raft/       logs and snapshots, one directory per replica
  * store/      materialised states, one directory per replica
- * removed/    replicas that Raft was told to put aside
+ * removed/    replicas that Raft was told to remove
  * quarantine/ replicas whose files were not trusted
  * </pre>
  */

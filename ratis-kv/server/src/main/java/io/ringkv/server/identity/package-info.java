@@ -1,4 +1,4 @@
-/** Who a server is, and how it writes that down in its data directory. */
+/** A server's identity, and its format in the data directory. */
 @NullMarked
 package io.ringkv.server.identity;
 

@@ -4,11 +4,11 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * Gathers operations and writes them as one entry of the log.
+ * Collects operations and encodes them as one log entry.
  *
- * <p>Bodies are referenced while gathering and copied once, into an array of the exact size, by {@link #finish}: they must
- * stay unchanged until then. The size is known at any time before. Refuses what no log may hold, because an entry that
- * replicas cannot read stops all of them.
+ * <p>Bodies are referenced while collecting and copied once, into an array of the exact size, by {@link #finish}: they
+ * must stay unchanged until then. The size is known at any time before. Refuses what no log may hold, because an entry
+ * that replicas cannot read stops all of them.
  *
  * <p>Reusable: {@code finish} and {@link #clear} empty it. One thread.
  */
@@ -72,7 +72,7 @@ public final class EntryEncoder {
     public void add(
             LogOperationType type, long session, long sequence, long floor, byte[] body, int offset, int length) {
         if (!type.inSession()) {
-            throw new IllegalArgumentException("operation type: " + type + " (expected: one of a session)");
+            throw new IllegalArgumentException("operation type: " + type + " (expected: a session operation)");
         }
         int bytes = operationBytes(session, sequence, floor, length);
         int index = append(type, LogFormat.FLAG_SESSION, bytes, body, offset, length);
@@ -120,7 +120,8 @@ public final class EntryEncoder {
      */
     public void add(LogOperationType type, byte[] body, int offset, int length) {
         if (type.inSession()) {
-            throw new IllegalArgumentException("operation type: " + type + " (expected: one outside sessions)");
+            throw new IllegalArgumentException(
+                    "operation type: " + type + " (expected: an operation without a session)");
         }
         append(type, 0, operationBytes(length), body, offset, length);
     }

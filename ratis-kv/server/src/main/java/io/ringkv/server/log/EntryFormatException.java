@@ -1,8 +1,8 @@
 package io.ringkv.server.log;
 
 /**
- * An entry of the log cannot be understood. The replica must stop at it: skipping what others apply would make it differ
- * from them for ever.
+ * Thrown when a log entry cannot be decoded. The replica must stop at that entry: skipping an entry that others apply
+ * would make it diverge permanently.
  */
 public final class EntryFormatException extends Exception {
 

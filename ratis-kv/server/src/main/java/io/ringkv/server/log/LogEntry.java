@@ -3,8 +3,8 @@ package io.ringkv.server.log;
 import io.ringkv.server.log.EntryFormatException.Reason;
 
 /**
- * An entry of the log, read in place. Once parsed it is known to be whole: checksum, lengths, counts and types are right,
- * only the bodies have not been looked at.
+ * A log entry, read in place. Once parsed it is known to be intact: checksum, lengths, counts and types are right, only
+ * the bodies have not been looked at.
  *
  * <p>Refers to the array it was parsed from. Immutable as long as that is.
  */
@@ -97,7 +97,7 @@ public final class LogEntry {
         }
     }
 
-    /** What the entry says of itself. */
+    /** The entry's header. */
     public EntryHeader header() {
         return header;
     }

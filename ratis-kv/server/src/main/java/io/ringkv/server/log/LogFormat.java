@@ -2,7 +2,7 @@ package io.ringkv.server.log;
 
 import java.util.zip.CRC32C;
 
-/** Numbers of log format 1. See docs/formats.md. */
+/** Constants of log format 1. See docs/formats.md. */
 public final class LogFormat {
 
     /** Format of the entries this release writes, and the only one it reads. */

@@ -3,7 +3,8 @@ package io.ringkv.server.log;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations that may stand in a shard's log. The numbers are those of {@code OperationType} in operation.proto, for ever.
+ * Operations that may appear in a shard's log. The numbers are those of {@code OperationType} in operation.proto, and
+ * never change.
  *
  * <p>Numbers that the proto reserves for later releases are missing on purpose: a replica that meets one must stop.
  */
@@ -23,7 +24,7 @@ public enum LogOperationType {
     OPEN(64, false),
     /** Forgets a session. */
     CLOSE(65, true),
-    /** Turns an unknown outcome into a fact. */
+    /** Resolves the unknown outcome of a write. */
     RESOLVE(66, true),
     /** Forgets idle sessions; proposed by servers only, as all that follow. */
     EXPIRE(67, false),
@@ -33,7 +34,7 @@ public enum LogOperationType {
     FENCE(69, false),
     /** Raises the level. */
     SET_LEVEL(70, false),
-    /** Begins a new life of the shard with the state as it is. */
+    /** Starts a new incarnation of the shard from the current state. */
     RESTORE_MARK(80, false);
 
     private static final LogOperationType[] BY_NUMBER = new LogOperationType[RESTORE_MARK.number + 1];

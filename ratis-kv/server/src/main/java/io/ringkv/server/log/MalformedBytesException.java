@@ -1,8 +1,8 @@
 package io.ringkv.server.log;
 
 /**
- * Bytes are not what their format says. Thrown by readers of one field; whoever knows where the bytes come from turns it
- * into a refusal (a client's operation) or a failure (our own entry, record or file). Carries no stack trace, because a
+ * Thrown when bytes do not match their format. The caller, which knows where the bytes came from, turns it into a
+ * rejection (a client's operation) or a failure (the server's own entry, record or file). Has no stack trace, because a
  * client can cause it at will.
  */
 public final class MalformedBytesException extends RuntimeException {

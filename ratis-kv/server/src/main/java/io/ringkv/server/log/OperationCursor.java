@@ -3,8 +3,8 @@ package io.ringkv.server.log;
 import io.ringkv.server.log.EntryFormatException.Reason;
 
 /**
- * Walks over the operations of a {@link LogEntry}. The accessors tell of the operation that {@link #next} moved to. One
- * thread.
+ * Iterates over the operations of a {@link LogEntry}. The accessors describe the operation that {@link #next} moved to.
+ * Not thread-safe.
  */
 public final class OperationCursor {
 

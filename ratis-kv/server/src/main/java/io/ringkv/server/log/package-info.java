@@ -1,7 +1,8 @@
 /**
- * The entry of a shard's log, byte by byte: what the batcher writes and apply reads. See docs/formats.md.
+ * The binary format of a shard's log entries, which the batcher writes and the state machine reads. See
+ * docs/formats.md.
  *
- * <p>Pure: no clock, no randomness, no IO. Entries that were written once are read for ever, so nothing here changes its
+ * <p>Pure: no clock, no randomness, no I/O. Entries must stay readable permanently, so nothing here may change its
  * meaning; golden entries in the tests guard that.
  */
 @NullMarked

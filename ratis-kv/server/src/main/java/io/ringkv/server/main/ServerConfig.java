@@ -96,14 +96,11 @@ public record ServerConfig(
         }
     }
 
-    /** @deprecated use {@link #frontend()} */
-    @Deprecated
-    @SuppressWarnings("InlineMeSuggester")
+    /** The former name of {@link #frontend()}, kept for source compatibility. */
     public FrontendSettings door() {
         return frontend;
     }
     /** Creates the configuration from settings. */
-
     public static ServerConfig of(Config config) {
         return of(config, () -> EventLoops.start(config.get(ServerSettings.EVENT_LOOP_THREADS), "server-loop"));
     }

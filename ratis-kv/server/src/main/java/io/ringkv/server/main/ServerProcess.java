@@ -140,9 +140,10 @@ public final class ServerProcess implements AutoCloseable {
         GrpcPeerConfirmations peers = closing.add(new GrpcPeerConfirmations(loops, loop, peerAddresses));
         TermBarrier barrier = closing.add(
                 new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters));
-        PeerContactTimes contacts = Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
-        peerListener.serve(
-                new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked).bindService());
+        PeerContactTimes contacts =
+                Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
+        peerListener.serve(new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked)
+                .bindService());
 
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
@@ -258,7 +259,7 @@ public final class ServerProcess implements AutoCloseable {
                 new FrontendMetrics(meters),
                 clock,
                 disk));
-        Threads.repeat(timer, disk::look, DISK_CHECK_MILLIS);
+        Threads.repeat(timer, disk::sample, DISK_CHECK_MILLIS);
         Threads.repeat(timer, service::tick, config.frontend().heartbeatMillis());
         Threads.repeat(timer, service::sweep, config.frontend().sweepMillis());
         return service;

@@ -12,14 +12,14 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When others answered this server, and when they asked it: two directions, so that a fault that goes one way shows as such.
- * Safe for use by any thread.
+ * Records when peers last answered this server's probes, and when they last probed it. Tracking both directions reveals
+ * one-way faults. Thread-safe.
  */
 public final class PeerContactTimes {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    /** Who asked is noted up to so many: as many as could be asking, and no more if ids are made up. */
+    /** Maximum number of probing peers that are tracked: enough for any real cluster, and a bound if ids are forged. */
     private static final int ASKING_MAX = 1_024;
 
     private final NanoClock clock;
@@ -31,27 +31,30 @@ public final class PeerContactTimes {
         this.clock = clock;
     }
 
-    /** From now on these are probed; silence counts from when one was first among them. */
+    /** Sets the probe targets. A target's unresponsive time counts from when it was first added. */
     void probe(Set<ServerId> targets) {
         answeredAt.keySet().retainAll(targets);
         long now = clock.nanos();
         targets.forEach(target -> answeredAt.putIfAbsent(target, now));
     }
 
-    /** This one answered. */
+    /** Records an answer from this server. */
     void answered(ServerId server) {
         long now = clock.nanos();
         answeredAt.computeIfPresent(server, (known, before) -> now);
     }
 
-    /** This one asked. */
+    /** Records a probe from this server. */
     public void asked(ServerId server) {
         if (askedAt.size() < ASKING_MAX || askedAt.containsKey(server)) {
             askedAt.put(server, clock.nanos());
         }
     }
 
-    /** What to tell the manager: of each that is probed, how long it has been silent; of others, when they asked last. */
+    /**
+     * Builds the reports for the manager: how long each target has been unresponsive, and when each peer last probed
+     * this server.
+     */
     public List<PeerReport> reports() {
         long now = clock.nanos();
         Map<ServerId, PeerReport.Builder> reports = new TreeMap<>();

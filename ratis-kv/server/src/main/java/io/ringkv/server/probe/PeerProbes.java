@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks a few others whether they are there, over and over: a question of the read barrier about no group at all, on the
- * barrier's own connections and event loop. At most one question per server is on its way.
+ * Periodically probes a few other servers. A probe is a read barrier request without groups, sent on the barrier's
+ * connections and event loop. At most one probe per server is in flight.
  */
 public final class PeerProbes {
 
@@ -31,7 +31,7 @@ public final class PeerProbes {
     private final Supplier<ByteString> cluster;
     private final Supplier<@Nullable ShardMap> map;
     private final PeerConfirmations peers;
-    private final PeerContactTimes sightings;
+    private final PeerContactTimes contacts;
     private final EventLoop loop;
 
     // On the loop only.
@@ -53,14 +53,14 @@ public final class PeerProbes {
             Supplier<ByteString> cluster,
             Supplier<@Nullable ShardMap> map,
             PeerConfirmations peers,
-            PeerContactTimes sightings,
+            PeerContactTimes contacts,
             EventLoop loop) {
         this.settings = settings;
         this.self = self;
         this.cluster = cluster;
         this.map = map;
         this.peers = peers;
-        this.sightings = sightings;
+        this.contacts = contacts;
         this.loop = loop;
     }
 
@@ -80,7 +80,7 @@ public final class PeerProbes {
         if (newest != null && newest.ringEpoch() != knownEpoch) {
             knownEpoch = newest.ringEpoch();
             targets = ProbeTargets.of(newest, self, settings.targets());
-            sightings.probe(new TreeSet<>(targets));
+            contacts.probe(new TreeSet<>(targets));
         }
         for (ServerId target : targets) {
             if (asking.add(target)) {
@@ -89,7 +89,10 @@ public final class PeerProbes {
         }
     }
 
-    /** An address that makes no sense must not end the probing of all others: an exception would end the repetition. */
+    /**
+     * Probes one server. An exception, such as from an invalid address, must not escape: it would cancel the periodic
+     * task.
+     */
     private void ask(ServerId target) {
         try {
             peers.ask(target, question(target), settings.timeoutMillis(), new Answer(target));
@@ -119,9 +122,9 @@ public final class PeerProbes {
         @Override
         public void answered(ConfirmTermsReply reply) {
             asking.remove(target);
-            // Somebody else may have got its address.
+            // Another server may have taken over the address.
             if (reply.getServerId() == target.value()) {
-                sightings.answered(target);
+                contacts.answered(target);
             }
         }
 

@@ -1,18 +1,18 @@
 package io.ringkv.server.probe;
 
 /**
- * How a server probes others.
+ * Settings for probing other servers.
  *
- * @param targets how many others it asks; 0 for none
- * @param periodMillis how often it asks each
- * @param timeoutMillis an answer that takes longer is none
+ * @param targets number of servers to probe; 0 for none
+ * @param periodMillis interval between probes of each target
+ * @param timeoutMillis timeout of a probe
  */
 public record ProbeSettings(int targets, long periodMillis, long timeoutMillis) {
 
-    /** Most others that one server asks. */
+    /** Maximum number of targets. */
     public static final int TARGETS_MAX = 16;
 
-    /** What does well. */
+    /** The default settings. */
     public static final ProbeSettings USUAL = new ProbeSettings(3, 1_000, 1_000);
 
     /** @throws IllegalArgumentException if a number is out of bounds */

@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Whom a server asks: those that follow it in the circle of all servers by id. So everybody is asked by equally many, who
- * change only where servers come or go, and the work does not grow with the cluster. Pure.
+ * Chooses a server's probe targets: its successors in the circle of all servers ordered by id. Every server is thus
+ * probed by equally many others, targets change only where servers join or leave, and the work per server does not grow
+ * with the cluster. Pure.
  */
 final class ProbeTargets {
 

@@ -1,6 +1,6 @@
 /**
- * Servers look after each other: each asks a few others, on the connections of the read barrier, whether they are there, and
- * tells the manager in its heartbeats. So the manager need not judge by its own links alone.
+ * Liveness probes between servers. Each server probes a few others over the read barrier's connections and reports the
+ * results in its heartbeats, so the manager does not have to rely on its own links alone.
  */
 @NullMarked
 package io.ringkv.server.probe;

@@ -14,7 +14,7 @@ final class BatchItems {
     private int offset;
     private int length;
 
-    /** Starts before the first item of the operation at hand. */
+    /** Starts before the first item of the current operation. */
     void reset(OperationCursor operation) {
         batch.reset(operation.array(), operation.bodyOffset(), operation.bodyLength());
         index = -1;
@@ -24,7 +24,7 @@ final class BatchItems {
      * Moves to the next item.
      *
      * @return false at the end
-     * @throws MalformedBytesException if the bytes are no batch
+     * @throws MalformedBytesException if the bytes are not a batch
      */
     boolean next() {
         for (int field = batch.next(); field != 0; field = batch.next()) {

@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that an entry changed, by internal key in unsigned byte order: the newest of each, or that it is gone. Built by
- * one thread; may be read by many once it is finished and published.
+ * The records that an entry changed, sorted by internal key in unsigned byte order: the latest record or a tombstone
+ * for each key. Built by one thread; any thread may read it once it is finished and published.
  */
 public final class ChangeSet {
 

@@ -5,7 +5,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client's session on a shard: what it still wants answered, and the results it may ask for again.
+ * One client's session on a shard: the window of sequences that it may still retry, and their stored results.
  *
  * <p>Changed by {@link SessionTable} only, which copies it first when a snapshot still reads it.
  */
@@ -103,7 +103,7 @@ public final class ClientSession {
         idleMillis = Math.max(idleMillis, millis);
     }
 
-    /** Sets the floor and takes away the lowest result if it is below. */
+    /** Sets the floor; the caller drops the results below it. */
     void setFloor(long newFloor) {
         floor = newFloor;
     }

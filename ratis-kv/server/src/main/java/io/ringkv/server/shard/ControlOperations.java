@@ -25,8 +25,8 @@ import io.ringkv.server.proto.SetLevelOp;
 import java.util.UUID;
 
 /**
- * The rare operations: those that servers propose, and the bodies of session operations. They are few, so the generated
- * parsers do. One thread.
+ * Applies the infrequent operations: those that servers propose, and the bodies of session operations. They are rare
+ * enough to use the generated protobuf parsers. Not thread-safe.
  */
 final class ControlOperations {
 
@@ -41,7 +41,7 @@ final class ControlOperations {
         this.state = state;
     }
 
-    /** Begins the shard; ignored when it exists. */
+    /** Creates the shard; ignored if it already exists. */
     OperationOutcome createShard(OperationCursor operation, EntryHeader header) throws EntryFormatException {
         if (state.meta() != null) {
             return outcome(ErrorCode.OK, 0);
@@ -131,8 +131,8 @@ final class ControlOperations {
     }
 
     /**
-     * Begins a new life of the shard: requests of the former one are refused from here on, and its sessions unknown, because
-     * what they were answered may be lost.
+     * Starts a new incarnation of the shard. Requests for the previous one are rejected from now on, and its sessions
+     * are dropped, because writes acknowledged to them may have been lost.
      */
     OperationOutcome restoreMark(OperationCursor operation) {
         ShardMeta meta = existing();
@@ -145,7 +145,7 @@ final class ControlOperations {
                 state.sessions().remove(session);
             }
             long epoch = Math.max(meta.replicaEpoch(), body.getReplicaEpoch());
-            state.setMeta(meta.withLife(body.getIncarnation(), epoch, body.getRevision()));
+            state.setMeta(meta.withIncarnation(body.getIncarnation(), epoch, body.getRevision()));
             return outcome(ErrorCode.OK, body.getIncarnation());
         } catch (MalformedBytesException e) {
             return outcome(ErrorCode.INVALID_ARGUMENT, 0);
@@ -181,7 +181,7 @@ final class ControlOperations {
     private ShardMeta existing() {
         ShardMeta meta = state.meta();
         if (meta == null) {
-            throw new IllegalStateException("The shard has not begun.");
+            throw new IllegalStateException("The shard has not been created.");
         }
         return meta;
     }
@@ -190,7 +190,7 @@ final class ControlOperations {
         if (level > LogFormat.HIGHEST_LEVEL || level < 0) {
             throw new EntryFormatException(
                     EntryFormatException.Reason.UNKNOWN_LEVEL,
-                    "the shard is to go to level " + Integer.toUnsignedString(level) + " (known: up to "
+                    "the entry raises the shard to level " + Integer.toUnsignedString(level) + " (known: up to "
                             + LogFormat.HIGHEST_LEVEL + ")");
         }
         if (level < LogFormat.LOWEST_LEVEL) {

@@ -5,11 +5,11 @@ import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.log.MalformedBytesException;
 
 /**
- * What is stored under a data key, read in place: revisions, version count, optional tagged fields, value. Byte by byte in
- * docs/formats.md.
+ * The record stored under a data key, read in place: revisions, version count, optional tagged fields, value. The
+ * format is specified in docs/formats.md.
  *
- * <p>Fields with tags that this release does not know are kept when a record is changed in place, and dropped, like every
- * field, when it is replaced.
+ * <p>Fields with tags that this release does not know are kept when a record is changed in place, and dropped, like
+ * every field, when it is replaced.
  *
  * @param createRevision shard revision at creation
  * @param modRevision shard revision of the last change

@@ -3,14 +3,14 @@ package io.ringkv.server.shard;
 import java.util.HexFormat;
 
 /**
- * A sum of hashes modulo 2<sup>128</sup>: the order in which things were added does not show.
+ * A sum of hashes modulo 2<sup>128</sup>, which is independent of the order of addition.
  *
  * @param high upper half
  * @param low lower half
  */
 public record Digest(long high, long low) {
 
-    /** Of nothing. */
+    /** The digest of an empty state. */
     public static final Digest ZERO = new Digest(0, 0);
 
     /** The sum of both. */

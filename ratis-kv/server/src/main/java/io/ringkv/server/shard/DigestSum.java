@@ -5,13 +5,13 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Keeps a {@link Digest} while things are added and removed: what was added and removed again leaves no trace.
+ * Maintains a {@link Digest} incrementally: adding an item and removing it again restores the previous value.
  *
- * <p>A thing is a key with its record; its hash is MurmurHash3 (x64, 128 bits) of the record, seeded by the same hash of the
- * key. Both lengths enter the hash, so bytes cannot move from key to record unnoticed. This finds damage and divergence; it
- * is no defence against somebody who constructs collisions.
+ * <p>An item is a key with its record. Its hash is MurmurHash3 (x64, 128 bits) of the record, seeded with the same hash
+ * of the key. Both lengths enter the hash, so bytes cannot move from key to record unnoticed. This detects corruption
+ * and divergence, but not deliberately constructed collisions.
  *
- * <p>The digest stands in snapshots: it never changes. One thread.
+ * <p>The digest is stored in snapshots, so the algorithm must never change. Not thread-safe.
  */
 public final class DigestSum {
 
@@ -23,7 +23,7 @@ public final class DigestSum {
     private long high;
     private long low;
 
-    // Hash of the thing at hand: two lanes.
+    // The two lanes of the current item's hash.
     private long lane1;
     private long lane2;
 
@@ -55,13 +55,13 @@ public final class DigestSum {
         removeLanes();
     }
 
-    /** Adds a thing made of numbers only. */
+    /** Adds an item that consists only of numbers. */
     public void add(byte kind, long a, long b, long c, long d, long e, long f) {
         hash(kind, a, b, c, d, e, f);
         addLanes();
     }
 
-    /** Takes away a thing made of numbers only. */
+    /** Removes an item that consists only of numbers. */
     public void remove(byte kind, long a, long b, long c, long d, long e, long f) {
         hash(kind, a, b, c, d, e, f);
         removeLanes();

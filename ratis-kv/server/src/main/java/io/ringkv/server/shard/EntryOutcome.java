@@ -5,7 +5,7 @@ import java.util.List;
 /**
  * Outcomes of all operations of one applied entry, in entry order.
  *
- * @param position where the entry stands in the log
+ * @param position the entry's log position
  * @param revision of the shard after it; 0 = there is no shard yet
  * @param operations one outcome per operation
  */

@@ -34,7 +34,7 @@ final class FieldCursor {
      * Moves to the next field.
      *
      * @return its number, 0 at the end
-     * @throws MalformedBytesException if the bytes are no message
+     * @throws MalformedBytesException if the bytes are not a message
      */
     int next() {
         if (in.remaining() == 0) {

@@ -1,15 +1,15 @@
 package io.ringkv.server.shard;
 
 /**
- * Asked before every plain write: does a transaction hold the key? Today none ever does. A write that meets an intent comes
- * to LOCKED, which changes nothing and is not stored as the result of its request, so that the same request may be sent
- * again.
+ * Checks before every plain write whether a transaction holds the key; in this release none ever does. A write that
+ * meets an intent returns LOCKED, which changes nothing and is not stored as the request's result, so the same request
+ * may be retried.
  */
 @FunctionalInterface
 public interface IntentLookup {
     /** For levels without transactions. */
     IntentLookup NONE = dataKey -> false;
 
-    /** Whether somebody's intent lies on this data key. */
+    /** Whether a transaction holds an intent on this data key. */
     boolean isLocked(byte[] dataKey);
 }

@@ -1,8 +1,8 @@
 package io.ringkv.server.shard;
 
 /**
- * Keys as the store holds them: kind byte, keyspace as varint, user key. Keys of one kind and keyspace stand together, in
- * unsigned byte order of the user key. The token is taken from the user key alone.
+ * Encodes the store's internal keys: kind byte, keyspace as varint, user key. Keys of one kind and keyspace are
+ * contiguous, in unsigned byte order of the user key. The token is taken from the user key alone.
  *
  * <p>Only {@link #DATA} of keyspace 0 is in use; the other kinds are reserved so that they need no new format.
  */

@@ -4,8 +4,8 @@ import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 
 /**
- * A write on one key as read from the body of an operation: slices of the entry, nothing copied. One thread; reused for one
- * operation after the other.
+ * A single-key write parsed from an operation's body; it refers to slices of the entry and copies nothing. One thread;
+ * reused for one operation after the other.
  */
 final class KeyCommand {
 
@@ -54,7 +54,8 @@ final class KeyCommand {
             case DELETE -> readDelete();
             case COMPARE_AND_SET -> readCompareAndSet();
             case INCREMENT -> readIncrement();
-            default -> throw new IllegalArgumentException("operation type: " + newType + " (expected: of one key)");
+            default ->
+                throw new IllegalArgumentException("operation type: " + newType + " (expected: a single-key write)");
         }
         if (keyLength == 0) {
             throw new MalformedBytesException("the operation has no key");

@@ -8,8 +8,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what one write on one key comes to, given the record as it is: the rules of operation.proto. Changes nothing
- * itself; the accessors tell of the last {@link #evaluate}. One thread; reused.
+ * Computes the outcome of a single-key write from the current record, by the rules in operation.proto. It changes
+ * nothing itself; the accessors describe the last {@link #evaluate}. Reusable; not thread-safe.
  */
 final class KeyEvaluator {
 

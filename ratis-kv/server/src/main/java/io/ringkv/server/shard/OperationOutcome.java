@@ -4,8 +4,8 @@ import io.ringkv.common.error.ErrorCode;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one operation of an entry came to, decided by {@code apply} on every replica alike. A refusal is an outcome like
- * any other: only an unexpected failure of the replica is an exception.
+ * The outcome of one operation in an entry, which {@code apply} computes identically on every replica. A refusal is an
+ * outcome like any other: only an unexpected failure of the replica is an exception.
  *
  * @param code {@link ErrorCode#OK} or why the operation was refused
  * @param revision shard revision of the change, or the present revision of the key after a refused condition; 0 = none

@@ -1,7 +1,7 @@
 package io.ringkv.server.shard;
 
 /**
- * A place in a shard's Raft log. Positions of one group are ordered by index; the term tells which leader wrote it.
+ * A position in a shard's Raft log. Positions of one group are ordered by index; the term tells which leader wrote it.
  *
  * @param term Raft term, 0 or more
  * @param index Raft index; -1 before the first entry

@@ -2,7 +2,7 @@ package io.ringkv.server.shard;
 
 import org.jspecify.annotations.Nullable;
 
-/** The records of a shard as they were before the entry at hand. */
+/** Supplies a shard's records as they were before the current entry. */
 @FunctionalInterface
 public interface RecordSource {
     /** The encoded record under an internal key, or null. */

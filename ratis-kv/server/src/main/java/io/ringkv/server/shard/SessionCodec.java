@@ -8,7 +8,7 @@ import io.ringkv.server.log.MalformedBytesException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Bytes of a session with its results, in snapshots and clean markers. See docs/formats.md. */
+/** Encodes and decodes a session with its results, for snapshots and clean markers. See docs/formats.md. */
 public final class SessionCodec {
 
     /** A guess that saves growing the buffer; any result fits. */
@@ -42,7 +42,7 @@ public final class SessionCodec {
     /**
      * Reads a session into a table that does not have it yet. Sessions must come by ascending id.
      *
-     * @throws MalformedBytesException if the bytes are no session this release can read
+     * @throws MalformedBytesException if the bytes are not a session that this release can read
      */
     public static void decode(ByteReader in, SessionTable table) {
         long id = in.readVarint();
@@ -55,7 +55,7 @@ public final class SessionCodec {
         ClientSession session =
                 new ClientSession(id, client, in.readVarint(), in.readVarint(), in.readVarint(), table.generation());
         if (table.find(id) != null || table.find(client) != null) {
-            throw new MalformedBytesException("session " + id + " stands twice");
+            throw new MalformedBytesException("session " + id + " appears twice");
         }
         int count = in.readLength();
         List<StoredResult> results = new ArrayList<>(count);
@@ -63,8 +63,8 @@ public final class SessionCodec {
         for (int i = 0; i < count; i++) {
             StoredResult result = readResult(in);
             if (result.sequence() <= previous || result.sequence() - session.floor() >= ClientSession.WINDOW) {
-                throw new MalformedBytesException(
-                        "session " + id + ": result of sequence " + result.sequence() + " out of place");
+                throw new MalformedBytesException("session " + id + ": result of sequence " + result.sequence()
+                        + " is out of order or outside the window");
             }
             previous = result.sequence();
             results.add(result);

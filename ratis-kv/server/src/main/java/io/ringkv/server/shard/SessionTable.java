@@ -10,27 +10,27 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All sessions of a shard: the memory that makes writes exactly-once. Part of the replicated state, so every change comes
- * from the log and iteration is by session id.
+ * The sessions of a shard, which make writes exactly-once. The table is part of the replicated state, so every change
+ * comes from the log and iteration is by session id.
  *
- * <p>There is no eviction by count: forgetting a session whose late copy may still arrive would apply a write twice. The
- * door refuses new sessions above {@link #MAX_SESSIONS} or {@link #MAX_BYTES} instead.
+ * <p>There is no eviction by count: dropping a session while a late duplicate may still arrive would apply a write
+ * twice. Instead, the frontend rejects new sessions above {@link #MAX_SESSIONS} or {@link #MAX_BYTES}.
  *
- * <p>A snapshot takes a {@link #freeze frozen list} and reads it on another thread while apply goes on: a frozen session is
- * copied before its next change. Otherwise one thread.
+ * <p>A snapshot takes a {@link #freeze frozen list} and reads it on another thread while applying continues; a frozen
+ * session is copied before its next change. Otherwise not thread-safe.
  */
 public final class SessionTable {
 
-    /** From here on the door refuses to open sessions. */
+    /** At this number of sessions the frontend rejects new ones. */
     public static final int MAX_SESSIONS = 20_000;
 
-    /** From here on the door refuses what would grow the table. */
+    /** At this size the frontend rejects requests that would grow the table. */
     public static final long MAX_BYTES = 64L << 20;
 
-    /** What a session counts for, results aside. */
+    /** Bytes charged per session, excluding its results. */
     public static final int SESSION_BYTES = 128;
 
-    /** What a result counts for. */
+    /** Bytes charged per result. */
     public static final int RESULT_BYTES = 64;
 
     /** Idle time of a session that asks for none: above the longest deadline of a request, so that no copy survives it. */
@@ -61,7 +61,7 @@ public final class SessionTable {
         return byId.size();
     }
 
-    /** What sessions and results count for. */
+    /** Bytes charged for all sessions and results. */
     public long bytes() {
         return (long) byId.size() * SESSION_BYTES + results * RESULT_BYTES;
     }
@@ -89,7 +89,7 @@ public final class SessionTable {
         return session;
     }
 
-    /** Idle time that is granted to who asks for this one. */
+    /** The idle time granted for this requested one. */
     static long grantedIdle(long askedMillis) {
         return askedMillis <= 0 ? DEFAULT_IDLE_MILLIS : Math.min(askedMillis, MAX_IDLE_MILLIS);
     }

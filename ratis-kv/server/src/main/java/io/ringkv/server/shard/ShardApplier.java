@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what each operation of an entry comes to, in entry order, and changes the state accordingly. The changed records
- * are handed out as one set, for the store to take in one step.
+ * Applies the operations of an entry to the shard state, in order, and computes their outcomes. The changed records are
+ * handed out as one set, for the store to take in one step.
  *
  * <p>For an operation of a session, in this order:
  *
@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>conditions decide, records change, the result is stored, refusals too.
  * </ol>
  *
- * <p>So a duplicate is recognised before range and epoch are looked at. Everything here is a function of the state and the
- * entry. A body that is not what its type says is a refusal, because a client may have sent it; an entry that this release
- * cannot understand is an exception. One thread.
+ * <p>So a duplicate is recognised before range and epoch are looked at. Everything here is a function of the state and
+ * the entry. A body that is not what its type says is a refusal, because a client may have sent it; an entry that this
+ * release cannot understand is an exception. Not thread-safe.
  */
 public final class ShardApplier {
 
@@ -54,7 +54,7 @@ public final class ShardApplier {
     }
 
     /**
-     * What an entry came to.
+     * The result of applying an entry.
      *
      * @param outcomes one per operation
      * @param changes records to be stored
@@ -193,7 +193,7 @@ public final class ShardApplier {
         return new OperationOutcome(ErrorCode.OK, session.id(), session.id(), 0, null, session.id(), false);
     }
 
-    /** Finds or opens the session of a client; null when the client id is none. */
+    /** Finds or opens the session of a client; null when the client id is invalid. */
     private @Nullable ClientSession openSession(long clientHigh, long clientLow, long idleMillis, ShardMeta meta) {
         if (clientHigh == 0 && clientLow == 0) {
             return null;
@@ -249,7 +249,7 @@ public final class ShardApplier {
         return revision + 1;
     }
 
-    /** Makes a mutation of {@link #nextRevision} out of what follows. */
+    /** Consumes {@link #nextRevision} for the changes that follow. */
     void consumeRevision() {
         revision++;
     }

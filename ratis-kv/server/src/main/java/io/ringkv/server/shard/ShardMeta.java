@@ -5,17 +5,17 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 
 /**
- * What a shard knows of itself, replicated in its own log and kept in its snapshots.
+ * A shard's metadata, replicated in its own log and kept in its snapshots.
  *
  * @param shard number of the shard
  * @param lineage identity that survives splits and restores; session tokens refer to it (a UUID like a group id)
- * @param incarnation which life of the shard this is
- * @param range tokens the shard is responsible for; decided anew for every operation when it is applied
+ * @param incarnation the shard's incarnation
+ * @param range tokens the shard is responsible for; checked again for every operation when it is applied
  * @param rangeEpoch grows when the range changes
  * @param replicaEpoch grows when the replicas change: the fence of instructions
  * @param currentOperation number of the manager's operation that the fence belongs to; 0 = none
  * @param revision the shard's own counter, +1 per mutation; independent of the Raft index
- * @param shardTimeMillis milliseconds of led time, the only clock of the state
+ * @param shardTimeMillis milliseconds for which the shard has had a leader, the only clock of the state
  * @param level log level in force
  * @param frozen writes are refused (reserved for merges)
  * @param lowestRetainedRevision revisions below have no history
@@ -105,8 +105,8 @@ public record ShardMeta(
                 lowestRetainedRevision);
     }
 
-    /** The same in a later life, whose revisions are above all of this one. */
-    ShardMeta withLife(int newIncarnation, long newReplicaEpoch, long revisionFloor) {
+    /** Returns a copy for a later incarnation, whose revisions are above all of this one's. */
+    ShardMeta withIncarnation(int newIncarnation, long newReplicaEpoch, long revisionFloor) {
         return new ShardMeta(
                 shard,
                 lineage,

@@ -9,7 +9,7 @@ import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.log.MalformedBytesException;
 import java.util.UUID;
 
-/** Bytes of {@link ShardMeta} in snapshots, clean markers and the digest. See docs/formats.md. */
+/** Encodes and decodes {@link ShardMeta} for snapshots, clean markers and the digest. See docs/formats.md. */
 public final class ShardMetaCodec {
 
     private static final int LAYOUT = 1;
@@ -43,7 +43,7 @@ public final class ShardMetaCodec {
     /**
      * Reads a meta.
      *
-     * @throws MalformedBytesException if the bytes are no meta this release can read
+     * @throws MalformedBytesException if the bytes are not metadata that this release can read
      */
     public static ShardMeta decode(ByteReader in) {
         int layout = in.readByte();

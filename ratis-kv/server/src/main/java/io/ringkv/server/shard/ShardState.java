@@ -3,8 +3,8 @@ package io.ringkv.server.shard;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All replicated state of a shard but the records themselves, which stand in a store. Changed by {@link ShardApplier} and by
- * who rebuilds it; one thread.
+ * All replicated state of a shard except the records, which are in a store. Changed by {@link ShardApplier}, and while
+ * it is loaded from a snapshot or clean marker. Not thread-safe.
  */
 public final class ShardState {
 
@@ -63,7 +63,7 @@ public final class ShardState {
         return recordDigest.value();
     }
 
-    /** Sets what is known of the records of a store that was closed in good order. */
+    /** Sets what is known of the records of a store that was closed cleanly. */
     public void restoreRecords(Digest digest, long newKeys, long newDataBytes) {
         recordDigest = new DigestSum(digest);
         keys = newKeys;

@@ -3,8 +3,8 @@ package io.ringkv.server.shard;
 import io.ringkv.common.error.ErrorCode;
 
 /**
- * What a session remembers of a finished request, to give the same answer again. Never a value: a refusal that is found
- * here again carries the revision only, and the caller reads anew.
+ * The stored result of a finished request, which is returned again for duplicates. It never holds a value: the
+ * duplicate of a failed condition carries only the revision, and the caller must read the key again.
  *
  * @param sequence number of the request
  * @param code how it ended

@@ -12,14 +12,15 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a write that the session table let through: on one key, or a batch on several, all or nothing. A batch is one
+ * Executes a write that has passed the session checks: either on one key, or an atomic batch on several. A batch is one
  * mutation with one revision. One thread; reused.
  */
 final class WriteExecutor {
 
     /**
-     * Most bytes of present records that the outcomes of one entry carry, for those whose condition was refused. They all stand in
-     * memory at once, on every replica, and each may be as large as a value can be; the others are told the revision alone.
+     * Maximum total size of the current records that one entry's outcomes return for failed conditions. They are all in
+     * memory at once, on every replica, and each may be as large as a value. Beyond this limit only the revision is
+     * returned.
      */
     static final long PRESENT_BYTES_MAX = 4 << 20;
 
@@ -31,7 +32,7 @@ final class WriteExecutor {
     private boolean storable;
     private long presentBytesLeft;
 
-    /** Internal key of the command at hand. */
+    /** Internal key of the current command. */
     private byte[] key = new byte[0];
 
     WriteExecutor(ShardApplier applier, IntentLookup intents) {
@@ -83,7 +84,7 @@ final class WriteExecutor {
         if (refusal != null) {
             return refusal;
         }
-        // Only what the batch brings is kept. The records before may be much larger together, and are read again.
+        // Stage only the batch's own data. The old records may be much larger in total, so they are read again.
         TreeMap<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
         long changed = 0;
         items.reset(operation);
@@ -113,7 +114,10 @@ final class WriteExecutor {
         return new OperationOutcome(ErrorCode.OK, revision, changed, 0, null, session, false);
     }
 
-    /** Looks at all items before any is executed: a batch that does not belong here must not be refused for less. */
+    /**
+     * Checks all items before executing any, so that a misrouted batch is reported as such and not as a failed
+     * condition.
+     */
     private @Nullable OperationOutcome admitAll(OperationCursor operation, long session, TokenRange range) {
         items.reset(operation);
         ErrorCode refusal = ErrorCode.OK;

@@ -7,39 +7,39 @@ import org.junit.jupiter.api.Test;
 class DiskTrendTest {
     private final DiskTrend trend = new DiskTrend();
 
-    private void look(int minutes, long freeAtFirst, long lessPerMinute) {
+    private void sample(int minutes, long freeAtFirst, long lessPerMinute) {
         for (int minute = 0; minute < minutes; minute++) {
-            trend.look(minute * DiskTrend.SAMPLE_MILLIS, freeAtFirst - minute * lessPerMinute);
+            trend.sample(minute * DiskTrend.SAMPLE_MILLIS, freeAtFirst - minute * lessPerMinute);
         }
     }
 
     @Test
     void saysNothingBeforeItHasWatchedForLongEnough() {
-        look(DiskTrend.SAMPLES_MIN - 1, 1_000, 10);
+        sample(DiskTrend.SAMPLES_MIN - 1, 1_000, 10);
         assertThat(trend.fullInSeconds()).isNull();
     }
 
     @Test
     void tellsWhenADiskThatFillsEvenlyIsFull() {
-        look(11, 1_000, 10);
+        sample(11, 1_000, 10);
         // 900 are left, 10 go each minute.
         assertThat(trend.fullInSeconds()).isEqualTo(90 * 60);
     }
 
     @Test
     void saysNothingOfADiskThatDoesNotFill() {
-        look(60, 1_000, 0);
+        sample(60, 1_000, 0);
         assertThat(trend.fullInSeconds()).isNull();
-        look(60, 1_000, -10);
+        sample(60, 1_000, -10);
         assertThat(trend.fullInSeconds()).isNull();
     }
 
     @Test
     void forgetsWhatWasMoreThanAnHourAgo() {
         // It filled fast, and then no more.
-        look(20, 10_000, 100);
+        sample(20, 10_000, 100);
         for (int minute = 20; minute < 20 + DiskTrend.SAMPLES_MAX; minute++) {
-            trend.look(minute * DiskTrend.SAMPLE_MILLIS, 8_000);
+            trend.sample(minute * DiskTrend.SAMPLE_MILLIS, 8_000);
         }
         assertThat(trend.fullInSeconds()).isNull();
     }
@@ -47,7 +47,7 @@ class DiskTrendTest {
     @Test
     void countsOnlyOneLookAMinute() {
         for (int i = 0; i < 1_000; i++) {
-            trend.look(i * 500L, 10_000 - i);
+            trend.sample(i * 500L, 10_000 - i);
         }
         // Eight minutes and a half.
         assertThat(trend.fullInSeconds()).isNull();

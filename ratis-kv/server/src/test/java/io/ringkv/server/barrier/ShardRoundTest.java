@@ -28,17 +28,17 @@ class ShardRoundTest {
         "1,,CONFIRMED",
         "2,,OPEN",
         "2,2:5,CONFIRMED",
-        "2,2:x,HOPELESS",
+        "2,2:x,NO_QUORUM",
         "12,,OPEN",
         "12,2:5,CONFIRMED",
-        "12,2:4,HOPELESS",
-        "12,2:0,HOPELESS",
+        "12,2:4,NO_QUORUM",
+        "12,2:0,NO_QUORUM",
         "12,2:6,DEPOSED",
         "123,,OPEN",
         "123,2:5,CONFIRMED",
         "123,2:0,OPEN",
         "123,2:0 3:5,CONFIRMED",
-        "123,2:0 3:x,HOPELESS",
+        "123,2:0 3:x,NO_QUORUM",
         "123,2:0 3:6,DEPOSED",
         "123,2:6 3:5,DEPOSED",
         // Who is no voter does not matter, and who lost cannot win twice.
@@ -48,9 +48,9 @@ class ShardRoundTest {
         "12345,2:5,OPEN",
         "12345,2:5 2:5,OPEN",
         "12345,2:5 3:x 4:x,OPEN",
-        "12345,2:5 3:x 4:x 5:x,HOPELESS",
+        "12345,2:5 3:x 4:x 5:x,NO_QUORUM",
         "12345,2:5 3:x 4:x 5:5,CONFIRMED",
-        "12345,2:4 3:4 4:4,HOPELESS",
+        "12345,2:4 3:4 4:4,NO_QUORUM",
     })
     void countsVoters(String voters, String answers, State expected) {
         ShardRound round = roundOf(voters);

@@ -96,7 +96,7 @@ class FrontendBoundsTest {
                 100_000,
                 s.streamsMax(),
                 s.heartbeatMillis(),
-                s.silenceMillis(),
+                s.idleTimeoutMillis(),
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),

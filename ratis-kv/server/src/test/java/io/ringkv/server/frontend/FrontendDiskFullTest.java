@@ -112,7 +112,7 @@ class FrontendDiskFullTest {
 
     private void fill(int percent) {
         door.space.use(percent);
-        door.disk.look();
+        door.disk.sample();
     }
 
     private Reply ask(OperationType type, MessageLite body) {

@@ -235,7 +235,7 @@ class FrontendRefusalTest {
                 s.requestBytesMax(),
                 s.streamsMax(),
                 s.heartbeatMillis(),
-                s.silenceMillis(),
+                s.idleTimeoutMillis(),
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),

@@ -262,7 +262,7 @@ final class StuckClientsTest {
         return door.meters.get("ringkv_frontend_stuck_streams_total").counter().count();
     }
 
-    private static FrontendSettings settings(int heartbeatMillis, int silenceMillis) {
+    private static FrontendSettings settings(int heartbeatMillis, int idleTimeoutMillis) {
         FrontendSettings s = FrontendHarness.SETTINGS;
         return new FrontendSettings(
                 MEMORY,
@@ -270,7 +270,7 @@ final class StuckClientsTest {
                 MEMORY,
                 64,
                 heartbeatMillis,
-                silenceMillis,
+                idleTimeoutMillis,
                 s.retryAfterMillis(),
                 s.sweepMillis(),
                 s.replicaWaitMillis(),

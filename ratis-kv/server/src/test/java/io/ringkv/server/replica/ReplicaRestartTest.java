@@ -94,6 +94,6 @@ final class ReplicaRestartTest {
     }
 
     private RestartRules.Found found() throws IOException {
-        return ReplicaRestart.look(GroupDirectory.of(storage, GROUP));
+        return ReplicaRestart.inspect(GroupDirectory.of(storage, GROUP));
     }
 }

@@ -47,8 +47,8 @@ class ShardClockTest {
         assertThat(time.millis()).isEqualTo(2_500);
         // Longer than any session of a one-shot command lives.
         clock.addAndGet(20 * 60_000 * NANOS_PER_MILLI);
-        assertThat(time.millis()).isEqualTo(2_500 + ShardClock.LOOK_MILLIS_MAX);
+        assertThat(time.millis()).isEqualTo(2_500 + ShardClock.MAX_STEP_MILLIS);
         clock.addAndGet(NANOS_PER_MILLI);
-        assertThat(time.millis()).isEqualTo(2_501 + ShardClock.LOOK_MILLIS_MAX);
+        assertThat(time.millis()).isEqualTo(2_501 + ShardClock.MAX_STEP_MILLIS);
     }
 }

@@ -11,8 +11,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The answer to one request, written as the protobuf message {@code Reply} straight into a frame; the fields are described
- * in {@code kv.proto}. Made, completed and written by one thread.
+ * The reply to one request, written as the protobuf message {@code Reply} straight into a frame; the fields are
+ * described in {@code kv.proto}. Created, completed and written by one thread.
  */
 public final class EncodedReply {
     private static final int ID = 1;
@@ -34,7 +34,7 @@ public final class EncodedReply {
 
     private static final byte[] NOTHING = {};
 
-    /** What an outcome says in words: made once, because refused conditions are everyday answers. */
+    /** The standard message of each code, encoded once because failed conditions are common. */
     private static final Map<ErrorCode, byte[]> GENERAL_MESSAGES = generalMessages();
 
     private final ErrorCode code;
@@ -91,7 +91,7 @@ public final class EncodedReply {
         return answer;
     }
 
-    /** A refusal, with all that helps the sender to do better. */
+    /** A rejection, with the hints that the client needs for its retry. */
     public static EncodedReply of(Refusal refusal) {
         EncodedReply answer = new EncodedReply(refusal.code());
         answer.message = refusal.message().getBytes(StandardCharsets.UTF_8);

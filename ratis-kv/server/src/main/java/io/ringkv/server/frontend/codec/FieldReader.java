@@ -7,11 +7,11 @@ import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
 
 /**
- * Walks over the fields of an operation's body without making objects of it, and stricter than protobuf: no unknown field,
- * no wrong wire type, no singular field twice. What passes enters the log as it is, and every replica, of this release and
- * of later ones, must read the same out of it.
+ * Iterates over the fields of an operation's body without creating objects. It is stricter than protobuf, rejecting
+ * unknown fields, wrong wire types and repeated singular fields. An accepted body enters the log unchanged, and every
+ * replica of this and later releases must interpret it identically.
  *
- * <p>All methods throw {@link RingKvException} when the body is not valid.
+ * <p>All methods throw {@link RingKvException} if the body is invalid.
  */
 final class FieldReader {
     private final String operation;
@@ -88,7 +88,7 @@ final class FieldReader {
      */
     int once(int seen, int bit) {
         if ((seen & bit) != 0) {
-            throw invalid("has field " + field + " where it has the same, or an alternative to it, already");
+            throw invalid("has field " + field + " although that field, or an alternative to it, is already set");
         }
         return seen | bit;
     }
@@ -114,7 +114,7 @@ final class FieldReader {
 
     private void require(int expected) {
         if (wireType != expected) {
-            throw invalid("has field " + field + " with wire type " + wireType + "; expected is " + expected);
+            throw invalid("has field " + field + " with wire type " + wireType + "; expected " + expected);
         }
     }
 }

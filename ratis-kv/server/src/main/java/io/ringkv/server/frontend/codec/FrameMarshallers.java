@@ -10,8 +10,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 
 /**
- * Messages as bytes, both ways: requests are read in place and answers are encoded before gRPC sees them. On the wire they
- * are the messages of {@code kv.proto}.
+ * gRPC marshallers that pass messages as raw bytes, so that requests are read in place and replies are encoded before
+ * gRPC sees them. On the wire they are the messages of {@code kv.proto}.
  */
 public final class FrameMarshallers {
     /** Messages received. */
@@ -21,8 +21,9 @@ public final class FrameMarshallers {
     public static final Marshaller<WireBuffer> SENT = new Sent();
 
     /**
-     * Resets the call it is sent on. To close a call is not enough when its client takes nothing: the end waits behind what was
-     * sent before, and all of that stays in memory. gRPC resets a call whose message cannot be encoded, and has no other way.
+     * Resets the call on which it is sent. Closing is not enough if the client reads nothing: the close is queued
+     * behind earlier messages, which all stay in memory. The only way to make gRPC reset a call is a message that
+     * cannot be encoded.
      */
     public static final WireBuffer RESET = new WireBuffer();
 
@@ -52,7 +53,7 @@ public final class FrameMarshallers {
         public InputStream stream(WireBuffer message) {
             if (message == RESET) {
                 throw Status.UNAVAILABLE
-                        .withDescription("The client took nothing for too long")
+                        .withDescription("The client did not read its replies for too long")
                         .asRuntimeException();
             }
             return new Outgoing(message);

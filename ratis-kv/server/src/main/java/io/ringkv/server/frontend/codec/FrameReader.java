@@ -112,7 +112,7 @@ public final class FrameReader {
         }
         in.checkLastTagWas(0);
         if (in.getBytesUntilLimit() != 0) {
-            throw new MalformedFrameException("has a request that is cut");
+            throw new MalformedFrameException("has a truncated request");
         }
         in.popLimit(outer);
         requests.add(header);
@@ -147,10 +147,12 @@ public final class FrameReader {
         }
     }
 
-    /** By reading it: protobuf takes some numbers for well-formed when it reads them, and not when it passes over them. */
+    /**
+     * Skips a field by parsing it, because protobuf accepts some varints when parsing that it rejects when skipping.
+     */
     private void skip(int tag) throws IOException {
         if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, in)) {
-            throw new InvalidProtocolBufferException("has the end of a group that was not begun");
+            throw new InvalidProtocolBufferException("has an end-group tag without a matching start");
         }
     }
 

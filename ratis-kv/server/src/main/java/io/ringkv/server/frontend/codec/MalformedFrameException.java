@@ -1,6 +1,6 @@
 package io.ringkv.server.frontend.codec;
 
-/** Bytes on a connection are not a message of the protocol. Carries no stack trace: it says what a client did. */
+/** Thrown when received bytes are not a protocol message. Has no stack trace, because the fault is the client's. */
 public final class MalformedFrameException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -12,8 +12,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What the door must know of an operation's body: that it is valid and within the limits, which keys it names, and for a
- * read what it asks for. Keys are positions in the frame; nothing is copied until a read looks them up.
+ * Validates an operation's body against the limits, and extracts what the frontend needs: its keys and, for a read, its
+ * parameters. Keys are positions in the frame; nothing is copied until a read looks them up.
  */
 public final class OperationBody {
     private static final int KEY = 1;
@@ -114,7 +114,7 @@ public final class OperationBody {
         return valuesWanted;
     }
 
-    /** Whether it may leave more data behind than there was. */
+    /** Whether the operation may increase the amount of stored data. */
     public boolean grows() {
         return grows;
     }
@@ -292,8 +292,7 @@ public final class OperationBody {
             }
         }
         if (idLength != RequestHeader.CLIENT_ID_BYTES) {
-            throw in.invalid(
-                    "has a client id of " + idLength + " bytes; expected are " + RequestHeader.CLIENT_ID_BYTES);
+            throw in.invalid("has a client id of " + idLength + " bytes; expected " + RequestHeader.CLIENT_ID_BYTES);
         }
     }
 
@@ -314,7 +313,7 @@ public final class OperationBody {
             sequence = in.varint();
         }
         if (sequence == 0) {
-            throw in.invalid("has no sequence to resolve; it is 1 or more");
+            throw in.invalid("has no sequence to resolve; it must be 1 or more");
         }
     }
 

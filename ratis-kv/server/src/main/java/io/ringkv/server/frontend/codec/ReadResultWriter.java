@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The body of an answer to a read: {@code GetResult}, {@code MultiGetResult} and {@code ScanResult} all start with entries
- * in field 1, so one class writes them.
+ * Encodes the body of a read reply; one class serves {@code GetResult}, {@code MultiGetResult} and {@code ScanResult},
+ * which all have their entries in field 1.
  *
  * @param records what was found, in the order of the answer
  * @param withValues whether values are part of the answer

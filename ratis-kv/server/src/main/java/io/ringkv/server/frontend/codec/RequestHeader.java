@@ -6,10 +6,9 @@ import io.ringkv.server.frontend.FrameLease;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as it arrived: the header fields of the message {@code Request}, and where its body stands in the frame. The
- * body is not looked into here.
+ * The header fields of a received {@code Request}, and the position of its unparsed body in the frame.
  *
- * <p>Filled in by {@link FrameReader}, not changed afterwards but for the lease.
+ * <p>Filled in by {@link FrameReader}; afterwards only the lease changes.
  */
 public final class RequestHeader {
     public static final int CLIENT_ID_BYTES = 16;

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a SCAN asks for, with prefix, start and end made into one range.
+ * The parameters of a SCAN, with prefix, start and end combined into one range.
  *
  * @param start first key, inclusive; empty = from the beginning
  * @param end end, exclusive; null = to the end
@@ -96,7 +96,7 @@ public record ScanFields(
         if (byteLimit < 1 || byteLimit > Limits.MAX_PAGE_BYTES) {
             throw new RingKvException(
                     ErrorCode.SCAN_LIMIT_INVALID,
-                    "The page's byte limit is " + Long.toUnsignedString(byteLimit) + "; allowed are 1 to "
+                    "The page's byte limit is " + Long.toUnsignedString(byteLimit) + "; it must be from 1 to "
                             + Limits.MAX_PAGE_BYTES);
         }
         return (int) byteLimit;

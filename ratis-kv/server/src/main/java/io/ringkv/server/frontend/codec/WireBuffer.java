@@ -10,9 +10,9 @@ import java.util.Arrays;
  * threads.
  */
 public final class WireBuffer {
-    private static final int LEAST_BYTES = 512;
+    private static final int MIN_BYTES = 512;
 
-    private byte[] bytes = new byte[LEAST_BYTES];
+    private byte[] bytes = new byte[MIN_BYTES];
     private int length;
 
     public int length() {
@@ -28,7 +28,7 @@ public final class WireBuffer {
     public void reset(int keptBytes) {
         length = 0;
         if (bytes.length > keptBytes) {
-            bytes = new byte[LEAST_BYTES];
+            bytes = new byte[MIN_BYTES];
         }
     }
 

@@ -3,7 +3,7 @@ package io.ringkv.server.frontend.read;
 import io.ringkv.server.replica.ShardReplica;
 import java.util.OptionalLong;
 
-/** Says how old the state of a replica may be that was not confirmed by the barrier. */
+/** Gives an upper bound on the staleness of a replica's state, for reads that do not pass the barrier. */
 @FunctionalInterface
 public interface Freshness {
     /** Nothing is known: a replica's own commit index proves nothing, its leader may have been deposed long ago. */

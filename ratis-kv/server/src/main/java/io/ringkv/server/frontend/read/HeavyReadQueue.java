@@ -5,13 +5,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Reads that would hold up others on an event loop wait here for one of a few threads: the clients in turn, one read each.
+ * Queues reads that would block an event loop for a small thread pool, and serves clients round-robin, one read each.
  *
- * <p>A client may have no more of them wait than are free for all others. So one that scans without end delays another by one
- * page, and never takes its place. Thread-safe.
+ * <p>A client may not queue more reads than there are free slots left for all others. A client that scans continuously
+ * therefore delays another by one page, and never crowds it out. Thread-safe.
  */
 public final class HeavyReadQueue {
-    /** Most that wait, of all clients together. */
+    /** Maximum number of queued reads of all clients. */
     static final int WAITING_MAX = 256;
 
     private final Executor threads;
@@ -38,7 +38,7 @@ public final class HeavyReadQueue {
             threads.execute(this::runNext);
             return true;
         } catch (RejectedExecutionException | OutOfMemoryError e) {
-            // The process stops, or there is no memory for a thread at the moment.
+            // The process is shutting down, or there is currently no memory for a thread.
             return !withdraw(read);
         }
     }

@@ -21,12 +21,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proves how fresh the replicas of this server are, each about once per {@link #tick}.
+ * Establishes a staleness bound for each replica of this server, about once per {@link #tick}.
  *
- * <p>The argument: at time t this server asks the leader for the shard's revision by a linearizable read. The answer R covers
- * everything that was committed before t. So once the replica here has applied revision R, its state lacks nothing that was
- * committed before t. Where the replica here leads, the barrier says so directly. All times are of this server's clock, and
- * nothing is believed of a leader that the barrier has not confirmed.
+ * <p>The argument: at time t this server asks the leader for the shard's revision by a linearizable read. The answer R
+ * covers everything that was committed before t. So once the replica here has applied revision R, its state lacks
+ * nothing that was committed before t. Where the replica here leads, the barrier says so directly. All times are of
+ * this server's clock, and no leader is trusted unless the barrier has confirmed it.
  *
  * <p>Thread-safe.
  */
@@ -34,8 +34,9 @@ public final class ProvenFreshness implements Freshness {
     private static final Logger LOG = LoggerFactory.getLogger(ProvenFreshness.class);
 
     /**
-     * Answers that wait for their revision to be applied, per replica. Of more, the oldest and the newest are kept: the former
-     * come true first where the replica is behind, the latter says most where nobody has asked for long.
+     * Maximum number of answers per replica that wait for their revision to be applied. On overflow the oldest ones and
+     * the newest are kept: the oldest apply first on a lagging replica, and the newest gives the best bound after a
+     * long time without reads.
      */
     private static final int PENDING_MAX = 16;
 
@@ -79,7 +80,10 @@ public final class ProvenFreshness implements Freshness {
 
     private record Answer(long askedAtNanos, long revision) {}
 
-    /** The state is that of the question: one that replaces it meanwhile may be behind what was confirmed. */
+    /**
+     * Uses the state that was open at the time of the request: a state that replaces it may be behind what was
+     * confirmed.
+     */
     private record Confirmation(ShardReader state, Proof proof, long askedAtNanos) implements ReadBarrier.Waiter {
         @Override
         public void serve() {

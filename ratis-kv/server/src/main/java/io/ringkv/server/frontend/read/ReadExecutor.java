@@ -19,7 +19,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out reads, when the consistency they ask for allows it.
+ * Executes reads once their requested consistency allows it.
  *
  * <ul>
  *   <li>Linearizable: after the {@link ReadBarrier} has confirmed the leader.
@@ -27,10 +27,11 @@ import org.slf4j.LoggerFactory;
  *   <li>Stale: at once, on any replica.
  * </ul>
  *
- * <p>Small reads run on the event loop that learned that they may; scans and reads of many keys on a thread of their own, so
- * that they do not hold up the others. While a client does not take its results no further read is carried out for it.
+ * <p>Small reads run on the event loop that received the confirmation; scans and reads of many keys on a thread of
+ * their own, so that they do not hold up the others. While a client is not reading its results, no further read is
+ * executed for it.
  *
- * <p>A read may be carried out later than it was confirmed: what it then sees is at least what was committed before it
+ * <p>A read may be executed later than it was confirmed: what it then sees is at least what was committed before it
  * began, and all of it is committed.
  */
 public final class ReadExecutor {
@@ -84,7 +85,7 @@ public final class ReadExecutor {
         }
     }
 
-    /** Refuses a read for which nobody waits any more. */
+    /** Rejects a read whose client is no longer waiting. */
     private boolean isRefusedAsLate(ReadRequest read) {
         Exchange exchange = read.exchange();
         if (!exchange.sink().isOpen()) {
@@ -92,7 +93,7 @@ public final class ReadExecutor {
             return true;
         }
         if (exchange.deadlineNanos() - context.clock().nanos() <= 0) {
-            refuse(read, budgetEnded());
+            refuse(read, deadlinePassed());
             return true;
         }
         return false;
@@ -107,20 +108,21 @@ public final class ReadExecutor {
         exchange.sink().flush();
     }
 
-    /** What a read is told when too many wait for confirmation. */
+    /** The rejection of a read when too many are waiting for confirmation. */
     Refusal tooMany(ErrorCode code) {
-        String sentence = "As many reads wait for confirmation as this server takes";
+        String sentence = "Too many reads are waiting for confirmation on this server";
         return Refusal.busy(code, sentence, context.settings().retryAfterMillis());
     }
 
-    static Refusal budgetEnded() {
-        return Refusal.of(ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED, "The request's budget ended before it was read");
+    static Refusal deadlinePassed() {
+        return Refusal.of(
+                ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED, "The request's deadline passed before the read was executed");
     }
 
-    /** Why a replica that has no open state is not read: it is on its way, or it failed. */
+    /** The rejection of a read on a replica that has no open state, because it is starting or has failed. */
     public static Refusal notServing(ShardReplica replica) {
         ErrorCode code = replica.division().running() ? ErrorCode.REPLICA_FAILED : ErrorCode.STARTING;
-        return Refusal.of(code, "The replica of shard " + replica.shard() + " here does not serve now");
+        return Refusal.of(code, "The replica of shard " + replica.shard() + " on this server is not serving");
     }
 
     private void awaitRoom(ReadRequest read) {
@@ -147,7 +149,7 @@ public final class ReadExecutor {
                     read,
                     Refusal.busy(
                             ErrorCode.TOO_MANY_SCANS,
-                            "As many pages and reads of many keys wait, of this client or of all, as this server takes",
+                            "Too many scans and large multi-gets are queued on this server, for this client or in total",
                             context.settings().retryAfterMillis()));
         }
     }
@@ -158,7 +160,7 @@ public final class ReadExecutor {
         try {
             ShardReader reader = read.reader();
             boolean stale = exchange.request().consistency == Consistency.CONSISTENCY_STALE_VALUE;
-            // Asked of the state before it is read: what is read is that state or a later one.
+            // Get the bound before reading: the read then sees this state or a later one.
             OptionalLong freshAt = stale ? freshAtNanos(read.replica(), reader) : OptionalLong.empty();
             answer = StoreRead.answer(exchange.type(), read.body(), reader, context.records());
             if (freshAt.isPresent()) {
@@ -172,7 +174,7 @@ public final class ReadExecutor {
                     exchange.type(),
                     read.replica().shard(),
                     e);
-            answer = EncodedReply.of(Refusal.of(ErrorCode.INTERNAL, "The read met an unexpected error"));
+            answer = EncodedReply.of(Refusal.of(ErrorCode.INTERNAL, "The read hit an unexpected error"));
         }
         exchange.answer(answer, context.clock().nanos());
         exchange.sink().flush();
@@ -188,7 +190,10 @@ public final class ReadExecutor {
         return (context.clock().nanos() - nanos) / NANOS_PER_MILLI + 1;
     }
 
-    /** Any scan of the store is: on its way to the first entry it may have to pass what is left of millions of deleted ones. */
+    /**
+     * Every non-empty scan is heavy: it may have to skip the remains of millions of deleted keys before its first
+     * entry.
+     */
     private static boolean isHeavy(ReadRequest read) {
         return read.exchange().type() == OperationType.OPERATION_TYPE_SCAN
                 ? !read.body().scan().empty()

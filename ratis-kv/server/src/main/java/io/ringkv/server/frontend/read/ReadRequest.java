@@ -12,10 +12,10 @@ import io.ringkv.server.replica.ShardReplica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read that was let in and waits until the replica's state may be read.
+ * An admitted read that is waiting until the replica's state may be read.
  *
- * <p>It reads the state that was there when it came. A replica that is opened anew meanwhile has another one, which may be
- * behind what was confirmed; the old one is closed then, and the read is refused.
+ * <p>It reads the state that was open when it arrived. If the replica is reopened meanwhile, the new state may be
+ * behind what was confirmed; the old state is closed in that case, and the read is rejected.
  */
 final class ReadRequest implements ReadBarrier.Waiter {
     private final Exchange exchange;
@@ -56,7 +56,7 @@ final class ReadRequest implements ReadBarrier.Waiter {
     @Override
     public void refuse(ErrorCode code, @Nullable ServerId leader) {
         String sentence = leader == null
-                ? "The read of shard " + replica.shard() + " cannot be confirmed here"
+                ? "The read of shard " + replica.shard() + " cannot be confirmed on this server"
                 : "Server " + leader + " leads shard " + replica.shard();
         Refusal refusal = code.family() == ErrorFamily.OVERLOADED
                 ? reads.tooMany(code)

@@ -14,13 +14,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 
 /**
- * Session reads that wait until a replica has applied the revision their client has seen.
+ * Holds session reads until a replica has applied the revision that their client has seen.
  *
- * <p>They wait for a short time only, whatever their budget: a replica that lags behind by more may lag for long (it is being
- * caught up, cut off, or no voter any more without having been told), while the others have what the client wants.
+ * <p>They wait only briefly, whatever their deadline. A replica that lags by more may lag for a long time (it is
+ * catching up, partitioned, or was removed without being told), while other replicas can serve the read.
  *
- * <p>However many wait, a replica has one callback for all of them, which is set again with each entry applied. Thread-safe;
- * {@link #sweep} is to be called every few hundred milliseconds.
+ * <p>A replica has one callback for all waiting reads, which is registered again after each applied entry. Thread-safe;
+ * {@link #sweep} must be called every few hundred milliseconds.
  */
 public final class RevisionWaits {
     /** Most reads that wait at one replica. */
@@ -43,20 +43,20 @@ public final class RevisionWaits {
             read.serve();
             return;
         }
-        long patienceNanos = settings.replicaWaitMillis() * NANOS_PER_MILLI;
+        long maxWaitNanos = settings.replicaWaitMillis() * NANOS_PER_MILLI;
         long now = clock.nanos();
         long budgetNanos = read.exchange().deadlineNanos() - now;
-        long giveUpNanos = now + Math.min(patienceNanos, budgetNanos);
+        long expiresNanos = now + Math.min(maxWaitNanos, budgetNanos);
         // Added under the map's lock, so that a sweep cannot forget the replica in between.
         Waiters waiters = byReplica.compute(read.replica(), (replica, present) -> {
             Waiters those = present == null ? new Waiters(replica) : present;
-            those.add(new Waiting(read, giveUpNanos));
+            those.add(new Waiting(read, expiresNanos));
             return those;
         });
         waiters.watch();
         for (ReadRequest excess : waiters.takeExcess()) {
-            String sentence =
-                    WAITERS_MAX + " reads wait for shard " + excess.replica().shard() + " here, the limit";
+            String sentence = WAITERS_MAX + " reads are waiting for shard "
+                    + excess.replica().shard() + " on this server, which is the limit";
             answer(excess, Refusal.busy(ErrorCode.OVERLOADED, sentence, settings.retryAfterMillis()), clock.nanos());
         }
     }
@@ -89,7 +89,7 @@ public final class RevisionWaits {
         }
     }
 
-    private record Waiting(ReadRequest read, long giveUpNanos) {
+    private record Waiting(ReadRequest read, long expiresNanos) {
         boolean isFresh() {
             return RevisionWaits.isFresh(read);
         }
@@ -128,7 +128,7 @@ public final class RevisionWaits {
             return reads.isEmpty() && !watching;
         }
 
-        /** Sees to it that the next entry applied is noticed. */
+        /** Registers a callback for the next applied entry. */
         void watch() {
             synchronized (this) {
                 if (watching || reads.isEmpty()) {
@@ -178,18 +178,18 @@ public final class RevisionWaits {
         void refuseExpired(long nowNanos) {
             List<Waiting> expired = new ArrayList<>();
             synchronized (this) {
-                reads.removeIf(waiting -> waiting.giveUpNanos() - nowNanos <= 0 && expired.add(waiting));
+                reads.removeIf(waiting -> waiting.expiresNanos() - nowNanos <= 0 && expired.add(waiting));
             }
             expired.forEach(waiting -> {
                 ReadRequest read = waiting.read();
                 if (waiting.isFresh()) {
-                    // It became so while it was added.
+                    // The replica caught up while the read was being added.
                     read.serve();
                     return;
                 }
                 Refusal refusal = Refusal.of(
                         ErrorCode.REPLICA_BEHIND,
-                        "The replica of shard " + replica.shard() + " here did not reach revision "
+                        "The replica of shard " + replica.shard() + " on this server did not reach revision "
                                 + Long.toUnsignedString(read.exchange().request().minimumRevision) + " in time");
                 answer(read, refusal, nowNanos);
             });

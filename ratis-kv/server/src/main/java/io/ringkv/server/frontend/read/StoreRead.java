@@ -19,11 +19,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a replica's state and makes the answer of it.
+ * Reads a replica's state and builds the reply.
  *
- * <p>The range and the revision are taken from the state <em>after</em> the records: so the range was in force when they
- * were read (if its epoch is still that of before), and the revision is at least that of what was read. A client that
- * presents it elsewhere sees no older state there; the revision from before could have let it go back in time.
+ * <p>The range and the revision are taken from the state <em>after</em> the records: so the range was in force when
+ * they were read (if its epoch is still that of before), and the revision is at least that of what was read. A client
+ * that presents it elsewhere sees no older state there; the revision from before could have let it go back in time.
  */
 final class StoreRead {
     private static final int ATTEMPTS = 3;
@@ -46,8 +46,8 @@ final class StoreRead {
                 return found.answer(after.revision());
             }
         }
-        return EncodedReply.of(
-                Refusal.of(ErrorCode.UNAVAILABLE, "The shard has no range yet here, or it is changing just now"));
+        return EncodedReply.of(Refusal.of(
+                ErrorCode.UNAVAILABLE, "The shard's token range is not known on this server yet, or is changing"));
     }
 
     private static Found read(OperationType type, OperationBody body, ShardReader reader) {
@@ -73,7 +73,7 @@ final class StoreRead {
             Refusal tooLarge = Refusal.of(
                     ErrorCode.FRAME_TOO_LARGE,
                     "The records of the " + body.keyCount() + " keys take more than " + Limits.MAX_PAGE_BYTES
-                            + " bytes, the limit of one answer; ask for fewer keys");
+                            + " bytes, the limit of one reply; ask for fewer keys");
             return revision -> EncodedReply.of(tooLarge);
         }
         List<StoredRecord> present = new ArrayList<>(stored.size());
