@@ -43,11 +43,12 @@
 
     <!-- Filled by JaCoCo in the profile "coverage". -->
     <argLine />
-    <!-- Tests with these tags do not run; the profile "soak" empties it. -->
-    <test.excludedTags>soak</test.excludedTags>
+    <!-- Which tags run; the profiles "system" and "soak" change this. -->
+    <test.excludedTags>soak,system</test.excludedTags>
+    <test.includedTags />
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
-    <!-- Processes among which the integration tests of a module are divided: most of their time they wait for elections. -->
+    <!-- JVMs that run a module's integration tests in parallel (at most 4); the tests mostly wait for elections. -->
     <test.integration.processes>3</test.integration.processes>
     <!-- The JUnit option stops a hanging test with a stack trace long before the fork is killed without one. -->
     <test.defaultTimeout>5 m</test.defaultTimeout>
@@ -502,10 +503,11 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <!-- Each process has a thousand ports of its own, below those that the system gives. -->
-            <!-- Most of it runs once: on two cores the second compiler costs more than its code is worth. -->
+            <!-- Each JVM has a thousand ports of its own, below the ephemeral range. -->
+            <!-- Most code runs only briefly, so on two cores the C2 JIT compiler costs more time than it saves. -->
             <argLine>@{argLine} -XX:TieredStopAtLevel=1 -Dtest.first-port=2${surefire.forkNumber}000 -Xmx${test.integration.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
+            <groups>${test.includedTags}</groups>
             <forkCount>${test.integration.processes}</forkCount>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
@@ -670,7 +672,20 @@
         </plugins>
       </build>
     </profile>
-    <!-- mvn verify -Dsoak: also the tests that take long. -->
+    <!-- mvn verify -Dsystem: of the integration tests, only the system tests. -->
+    <profile>
+      <id>system</id>
+      <activation>
+        <property>
+          <name>system</name>
+        </property>
+      </activation>
+      <properties>
+        <test.excludedTags>soak</test.excludedTags>
+        <test.includedTags>system</test.includedTags>
+      </properties>
+    </profile>
+    <!-- mvn verify -Dsoak: all tests, including the long ones. -->
     <profile>
       <id>soak</id>
       <activation>

@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 
 /**
- * How the packages may depend on each other, as rules over compiled classes. The root package is a parameter so that the
- * same rules can be shown to fail on deliberate violations, which stand under a root of their own.
+ * Rules over compiled classes for the dependencies that the Maven modules do not already enforce. The root package is a
+ * parameter so that the same rules can be shown to fail on deliberate violations, which have a root of their own.
  */
 final class ArchitectureRules {
     /** Logic without clock, randomness, threads or IO; tested by tables and seeded comparison. */
@@ -29,25 +29,21 @@ final class ArchitectureRules {
             "manager.state",
             "manager.placement",
             "manager.operation",
-            "manager.roster",
+            "manager.membership.roster",
             "client.retry",
             "testing.lab.history",
             "testing.lab.check");
 
     /** Wiring and adapters: the only places where the wall clock and real randomness enter. */
     private static final List<String> MAY_READ_WALL_CLOCK =
-            List.of("..main..", "..raft..", "..rpc..", "client.wiring..", "cli..", "testing..");
-
-    /** Packages that hold commands, or the wiring behind one. */
-    private static final List<String> COMMAND_PACKAGES =
-            List.of("cli..", "server.main..", "manager.main..", "testing.cli..");
+            List.of("..main..", "..raft..", "..rpc..", "client.wiring..", "cli..", "testing..", "lab..", "app..");
 
     private final String root;
     private final Map<String, ArchRule> rules = new LinkedHashMap<>();
 
     ArchitectureRules(String root) {
         this.root = root;
-        addModuleDirection();
+        addPackageDirection();
         addLibraryFences();
         addPurity();
         addHouseStyle();
@@ -63,93 +59,29 @@ final class ArchitectureRules {
         return Objects.requireNonNull(rules.get(name), () -> "no rule is called " + name);
     }
 
-    private void addModuleDirection() {
-        forbid(
-                "protocol-stands-alone",
-                "rpc",
-                "common..",
-                "client..",
-                "cli..",
-                "raft..",
-                "process..",
-                "server..",
-                "manager..",
-                "testing..");
-        forbid(
-                "rpc-serves-both-sides",
-                "rpc..",
-                "client..",
-                "cli..",
-                "raft..",
-                "process..",
-                "server..",
-                "manager..",
-                "testing..");
-        forbid(
-                "common-is-the-base",
-                "common..",
-                "rpc.*..",
-                "client..",
-                "cli..",
-                "raft..",
-                "server..",
-                "manager..",
-                "testing..");
-        forbid(
-                "client-knows-no-server",
-                "client..",
-                "cli..",
-                "raft..",
-                "process..",
-                "server..",
-                "manager..",
-                "testing..");
-        forbid(
-                "raft-adapter-is-shared",
-                "raft..",
-                "client..",
-                "cli..",
-                "process..",
-                "server..",
-                "manager..",
-                "testing..");
-        forbid("process-is-shared", "process..", "client..", "cli..", "server..", "manager..", "testing..");
-        forbid("server-never-uses-manager", "server..", "manager..", "testing..");
-        forbid("manager-never-uses-server", "manager..", "server..", "testing..");
-        forbid("cli-knows-no-server", "cli..", "raft..", "process..", "server..", "manager..", "testing..");
-        add(
-                "cli-only-for-commands",
-                noClasses()
-                        .that(areNoCommands())
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAPackage(absolute("cli.."))
-                        .because("commands join through CommandProvider; nothing else may need the command line"));
+    private void addPackageDirection() {
+        forbid("protocol-stands-alone", "rpc", "common..", "client..", "rpc.support..");
+        forbid("rpc-serves-both-sides", "rpc..", "client..");
+        forbid("common-is-the-base", "common..", "rpc.*..", "client..");
+        forbid("raft-adapter-is-shared", "raft..", "client..", "process..");
+        forbid("process-is-shared", "process..", "client..");
     }
 
     private void addLibraryFences() {
         fence(
                 "ratis-only-in-adapters",
                 List.of("org.apache.ratis.."),
-                List.of("raft..", "server.raft..", "manager.raft..", "testing.ratis.."),
+                List.of("raft..", "server.raft..", "manager.raft..", "testing.ratis..", "lab.sabotage.."),
                 "Ratis words and types stay behind the adapter");
         fence(
                 "mapdb-only-in-its-store",
                 List.of("org.mapdb.."),
                 List.of("server.storage.mapdb.."),
                 "the store can be replaced");
-        add(
-                "picocli-only-in-commands",
-                noClasses()
-                        .that(areNoCommands())
-                        .should()
-                        .dependOnClassesThat()
-                        .resideInAnyPackage("picocli..", "org.jline..")
-                        .because("they are optional dependencies of the client"));
         fence(
                 "yaml-only-in-configuration",
                 List.of("org.snakeyaml.."),
-                List.of("common.config.."),
+                List.of("process.config.."),
                 "files are read in one place");
     }
 
@@ -190,7 +122,7 @@ final class ArchitectureRules {
         add(
                 "standard-streams-only-in-commands",
                 noClasses()
-                        .that(resideOutside(List.of("cli..", "..main..", "testing.cli..")))
+                        .that(resideOutside(List.of("cli..", "..main..", "lab.command..", "app..")))
                         .should()
                         .accessField(System.class, "out")
                         .orShould()
@@ -200,7 +132,7 @@ final class ArchitectureRules {
                 "names-say-what-a-class-does",
                 classes()
                         .that()
-                        .resideOutsideOfPackage(absolute("rpc"))
+                        .resideOutsideOfPackages(absolute("rpc"), absolute("*.proto"))
                         .should()
                         .haveSimpleNameNotEndingWith("Util")
                         .andShould()
@@ -247,21 +179,6 @@ final class ArchitectureRules {
         return describe(
                 "reside outside of " + packages,
                 DescribedPredicate.not(JavaClass.Predicates.resideInAnyPackage(absolute(packages))));
-    }
-
-    /** In the test kit a command may stand beside what it commands, if its name says what it is. */
-    private DescribedPredicate<JavaClass> areNoCommands() {
-        DescribedPredicate<JavaClass> commandOfTheTestKit = describe(
-                "called ...Command in the test kit",
-                type -> resideIn(List.of("testing..")).test(type)
-                        && outermost(type).endsWith("Command"));
-        return describe(
-                "are no commands",
-                DescribedPredicate.and(resideOutside(COMMAND_PACKAGES), DescribedPredicate.not(commandOfTheTestKit)));
-    }
-
-    private static String outermost(JavaClass type) {
-        return type.getEnclosingClass().map(ArchitectureRules::outermost).orElse(type.getSimpleName());
     }
 
     private static List<String> pure() {

@@ -21,20 +21,14 @@ final class ArchitectureTest {
     private static final String VIOLATIONS = "io.ringkv.testing.arch.violations";
 
     /** For each rule what its failure must mention: classes, or single calls, that break it on purpose. */
-    private static final Map<String, List<String>> EXPECTED_COMPLAINTS = Map.ofEntries(
+    private static final Map<String, List<String>> EXPECTED_VIOLATIONS = Map.ofEntries(
             Map.entry("protocol-stands-alone", List.of("rpc.NamesCommon")),
-            Map.entry("rpc-serves-both-sides", List.of("rpc.support.NamesCli")),
+            Map.entry("rpc-serves-both-sides", List.of("rpc.support.NamesClient")),
             Map.entry("common-is-the-base", List.of("common.NamesClient")),
-            Map.entry("client-knows-no-server", List.of("client.NamesServer")),
-            Map.entry("raft-adapter-is-shared", List.of("raft.NamesServer")),
-            Map.entry("process-is-shared", List.of("process.NamesServer")),
-            Map.entry("server-never-uses-manager", List.of("server.NamesManager")),
-            Map.entry("manager-never-uses-server", List.of("manager.NamesServer")),
-            Map.entry("cli-knows-no-server", List.of("cli.NamesManager")),
-            Map.entry("cli-only-for-commands", List.of("server.door.UsesCommandLine", "testing.bench.UsesCommandLine")),
-            Map.entry("ratis-only-in-adapters", List.of("server.door.UsesRatis")),
+            Map.entry("raft-adapter-is-shared", List.of("raft.NamesProcess")),
+            Map.entry("process-is-shared", List.of("process.NamesClient")),
+            Map.entry("ratis-only-in-adapters", List.of("server.frontend.UsesRatis")),
             Map.entry("mapdb-only-in-its-store", List.of("server.storage.UsesMapDb")),
-            Map.entry("picocli-only-in-commands", List.of("client.UsesPicocli")),
             Map.entry("yaml-only-in-configuration", List.of("client.UsesYaml")),
             Map.entry("pure-packages-have-no-clock-or-randomness", inEachPurePackage("Acts.monotonicTime")),
             Map.entry(
@@ -58,6 +52,7 @@ final class ArchitectureTest {
     static void readClassFiles() {
         production = new ClassFileImporter()
                 .withImportOption(new ImportOption.DoNotIncludeTests())
+                .withImportOption(location -> !location.contains("-tests.jar"))
                 .importPackages("io.ringkv");
         violations = new ClassFileImporter().importPackages(VIOLATIONS);
     }
@@ -73,18 +68,18 @@ final class ArchitectureTest {
     @TestFactory
     Stream<DynamicTest> noticesWhenBroken() {
         ArchitectureRules rules = new ArchitectureRules(VIOLATIONS);
-        return EXPECTED_COMPLAINTS.entrySet().stream()
+        return EXPECTED_VIOLATIONS.entrySet().stream()
                 .map(expected -> DynamicTest.dynamicTest(expected.getKey(), () -> {
                     String report = report(rules.named(expected.getKey()));
 
                     assertThat(expected.getValue())
-                            .allSatisfy(complaint -> assertThat(report).contains(VIOLATIONS + "." + complaint));
+                            .allSatisfy(violation -> assertThat(report).contains(VIOLATIONS + "." + violation));
                 }));
     }
 
     @Test
     void everyRuleHasAViolationThatProvesIt() {
-        assertThat(new ArchitectureRules(VIOLATIONS).all()).containsOnlyKeys(EXPECTED_COMPLAINTS.keySet());
+        assertThat(new ArchitectureRules(VIOLATIONS).all()).containsOnlyKeys(EXPECTED_VIOLATIONS.keySet());
     }
 
     @Test
@@ -95,20 +90,18 @@ final class ArchitectureTest {
     }
 
     @Test
-    void allowsACommandOfTheTestKitBesideItsSubject() {
-        String report = report(new ArchitectureRules(VIOLATIONS).named("cli-only-for-commands"));
-
-        assertThat(report).contains("testing.bench.UsesCommandLine").doesNotContain("BenchCommand");
-    }
-
-    @Test
     void seesTheClassesOfAllModules() {
         Set<String> packages =
                 production.stream().map(type -> type.getPackageName()).collect(Collectors.toSet());
 
         assertThat(packages)
-                .contains("io.ringkv.common", "io.ringkv.rpc", "io.ringkv.cli", "io.ringkv.server")
-                .contains("io.ringkv.manager", "io.ringkv.testing");
+                .contains("io.ringkv.common", "io.ringkv.rpc", "io.ringkv.cli", "io.ringkv.server.main")
+                .contains(
+                        "io.ringkv.raft",
+                        "io.ringkv.manager.main",
+                        "io.ringkv.testing.cluster",
+                        "io.ringkv.lab.run",
+                        "io.ringkv.app");
     }
 
     private static String report(ArchRule rule) {

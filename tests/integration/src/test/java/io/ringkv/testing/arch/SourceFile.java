@@ -6,6 +6,7 @@ import com.sun.source.util.JavacTask;
 import com.sun.source.util.SourcePositions;
 import com.sun.source.util.TreeScanner;
 import com.sun.source.util.Trees;
+import io.ringkv.common.SourceTree;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -14,18 +15,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.tools.JavaCompiler;
 import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/** One Java source file and the sizes of what stands in it. */
+/** A Java source file with its number of code lines (no comments, imports or blank lines) and the length of its methods. */
 record SourceFile(Path path, int lines, Map<String, Integer> linesPerMethod) {
-    /** The code of all modules and of their tests, found from the directory of the module whose tests run; ordered by path. */
+    private static final Pattern NO_CODE = Pattern.compile("\\s*(|import .*|//.*|/\\*.*|\\*(/| .*)?)");
+
+    /** The main and test sources of all modules, ordered by path. */
     static List<SourceFile> ofAllModules() {
         return read(Stream.of("client", "ratis-kv", "shard-manager", "tests")
-                .flatMap(module -> Stream.of("main", "test").map(kind -> Path.of("..", module, "src", kind, "java")))
+                .map(SourceTree::path)
                 .flatMap(SourceFile::javaFilesBelow)
                 .sorted()
                 .toList());
@@ -43,7 +47,7 @@ record SourceFile(Path path, int lines, Map<String, Integer> linesPerMethod) {
                 Map<String, Integer> lines = new TreeMap<>();
                 new MethodSizes(unit, positions).scan(unit, lines);
                 Path path = files.asPath(unit.getSourceFile());
-                sources.add(new SourceFile(path, Files.readAllLines(path).size(), lines));
+                sources.add(new SourceFile(path, codeLines(path), lines));
             }
             return List.copyOf(sources);
         } catch (IOException e) {
@@ -52,11 +56,22 @@ record SourceFile(Path path, int lines, Map<String, Integer> linesPerMethod) {
     }
 
     private static Stream<Path> javaFilesBelow(Path directory) {
-        try (Stream<Path> files = Files.walk(directory)) {
-            return files.filter(path -> path.toString().endsWith(".java")).toList().stream();
+        try (Stream<Path> entries = Files.list(directory)) {
+            return entries
+                    .filter(entry -> !entry.endsWith("target"))
+                    .flatMap(entry -> Files.isDirectory(entry) ? javaFilesBelow(entry) : Stream.of(entry))
+                    .filter(file -> file.toString().endsWith(".java"))
+                    .toList()
+                    .stream();
         } catch (IOException e) {
             throw new UncheckedIOException("cannot list " + directory, e);
         }
+    }
+
+    private static int codeLines(Path file) throws IOException {
+        return (int) Files.readAllLines(file).stream()
+                .filter(NO_CODE.asMatchPredicate().negate())
+                .count();
     }
 
     /** Counts from the first line of a method's signature to its closing brace; its Javadoc does not count. */

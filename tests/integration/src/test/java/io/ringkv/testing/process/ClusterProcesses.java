@@ -38,11 +38,6 @@ final class ClusterProcesses implements AutoCloseable {
     private static final Map<String, String> ENVIRONMENT =
             Map.of("RINGKV_HEAP", "192m", "RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
 
-    private static final int LOWEST_PORT = 20_000;
-    private static final int HIGHEST_PORT = 30_000;
-    private static final int PORT_STEP = 50;
-    private static final int MANAGERS_OFFSET = 1_000;
-    private static final int PORTS_PER_KIND = 40;
 
     private final Path root;
     private final Path directory;
@@ -58,7 +53,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a cluster below the directory and waits until it is ready. */
     static ClusterProcesses start(Path root) {
-        ClusterProcesses cluster = new ClusterProcesses(root, freePorts());
+        ClusterProcesses cluster = new ClusterProcesses(root, ClusterPorts.freeBase("127.0.0.1"));
         Runtime.getRuntime().addShutdownHook(cluster.atExit);
         try {
             cluster.up();
@@ -119,7 +114,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** All ports of the first server and of the first manager. */
     List<HostPort> portsOfFirst() {
-        return Stream.of(basePort, basePort + MANAGERS_OFFSET)
+        return Stream.of(basePort, basePort + ClusterPorts.MANAGERS_OFFSET)
                 .flatMap(base -> Stream.of(base, base + 1, base + 2))
                 .map(port -> new HostPort("127.0.0.1", port))
                 .toList();
@@ -142,7 +137,7 @@ final class ClusterProcesses implements AutoCloseable {
     }
 
     private String managers() {
-        return addresses(basePort + MANAGERS_OFFSET);
+        return addresses(basePort + ClusterPorts.MANAGERS_OFFSET);
     }
 
     private static String addresses(int base) {
@@ -179,30 +174,6 @@ final class ClusterProcesses implements AutoCloseable {
         } catch (RingKvException e) {
             return e.getMessage();
         }
-    }
-
-    private static int freePorts() {
-        // Not always the same ones, so that builds beside each other seldom try the same.
-        int steps = (HIGHEST_PORT - LOWEST_PORT) / PORT_STEP;
-        int first = (int) (ProcessHandle.current().pid() % steps);
-        for (int i = 0; i < steps; i++) {
-            int base = LOWEST_PORT + (first + i) % steps * PORT_STEP;
-            if (areFree(base) && areFree(base + MANAGERS_OFFSET)) {
-                return base;
-            }
-        }
-        throw new AssertionError("no free ports from " + LOWEST_PORT + " to " + HIGHEST_PORT);
-    }
-
-    private static boolean areFree(int base) {
-        for (int port = base; port < base + PORTS_PER_KIND; port++) {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
-            } catch (IOException e) {
-                return false;
-            }
-        }
-        return true;
     }
 
     /** Kills what runs; the files stay for whoever looks into a failure. */

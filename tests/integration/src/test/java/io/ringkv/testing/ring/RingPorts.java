@@ -1,5 +1,6 @@
 package io.ringkv.testing.ring;
 
+import io.ringkv.testing.process.ClusterPorts;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -11,13 +12,9 @@ import java.util.stream.IntStream;
 
 /** The ports of a {@link TestRing}: ten for each member, free when the ring was made. Used by one thread. */
 final class RingPorts {
-    private static final int MANAGERS_OFFSET = 1_000;
-    private static final int LOWEST_PORT = 20_000;
-    private static final int HIGHEST_PORT = 30_000;
-    private static final int PORT_STEP = 100;
 
     private final int managers;
-    private final int base = findFree();
+    private final int base = ClusterPorts.freeBase(GateKeeper.REAL, GateKeeper.ADVERTISED);
     /** Of servers that have not the ports of their number. */
     private final Map<String, Integer> taken = new TreeMap<>();
 
@@ -39,7 +36,7 @@ final class RingPorts {
     }
 
     int managerPort(int number) {
-        return base + MANAGERS_OFFSET + 10 * (number - 1);
+        return base + ClusterPorts.MANAGERS_OFFSET + 10 * (number - 1);
     }
 
     /** As servers and managers are told them. */
@@ -52,31 +49,5 @@ final class RingPorts {
     /** Gives a member the ports of one that does not run. */
     void takeOver(String former, String name) {
         taken.put(name, of(former));
-    }
-
-    private static int findFree() {
-        // Not always the same ones, so that builds beside each other seldom try the same.
-        int steps = (HIGHEST_PORT - LOWEST_PORT) / PORT_STEP;
-        int first = (int) (ProcessHandle.current().pid() % steps);
-        for (int i = 0; i < steps; i++) {
-            int candidate = LOWEST_PORT + (first + i) % steps * PORT_STEP;
-            if (areFree(GateKeeper.REAL, candidate)
-                    && areFree(GateKeeper.REAL, candidate + MANAGERS_OFFSET)
-                    && areFree(GateKeeper.ADVERTISED, candidate + MANAGERS_OFFSET)) {
-                return candidate;
-            }
-        }
-        throw new AssertionError("no free ports from " + LOWEST_PORT + " to " + HIGHEST_PORT);
-    }
-
-    private static boolean areFree(String host, int base) {
-        for (int port = base; port < base + PORT_STEP; port++) {
-            try (ServerSocket socket = new ServerSocket()) {
-                socket.bind(new InetSocketAddress(host, port));
-            } catch (IOException e) {
-                return false;
-            }
-        }
-        return true;
     }
 }

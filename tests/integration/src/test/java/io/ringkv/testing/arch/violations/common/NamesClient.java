@@ -1,8 +1,10 @@
 package io.ringkv.testing.arch.violations.common;
 
-import io.ringkv.testing.arch.violations.client.NamesServer;
+import io.ringkv.testing.arch.violations.client.NamingUtil;
 
-/** Breaks a rule on purpose: common is the base. */
+/** Breaks a rule on purpose: the common packages do not depend on the client. */
 public final class NamesClient {
-    final Class<?> other = NamesServer.class;
+    Class<?> names() {
+        return NamingUtil.class;
+    }
 }

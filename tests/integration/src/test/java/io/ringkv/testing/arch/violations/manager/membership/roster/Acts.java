@@ -1,4 +1,4 @@
-package io.ringkv.testing.arch.violations.manager.roster;
+package io.ringkv.testing.arch.violations.manager.membership.roster;
 
 import io.grpc.Status;
 import java.io.IOException;

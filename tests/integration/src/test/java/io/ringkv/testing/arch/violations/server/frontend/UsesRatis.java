@@ -1,4 +1,4 @@
-package io.ringkv.testing.arch.violations.server.door;
+package io.ringkv.testing.arch.violations.server.frontend;
 
 import org.apache.ratis.protocol.RaftPeerId;
 
