@@ -9,10 +9,6 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -37,7 +33,6 @@ final class ClusterProcesses implements AutoCloseable {
     /** Small and quickly warm: they share two cores with the test. */
     private static final Map<String, String> ENVIRONMENT =
             Map.of("RINGKV_HEAP", "192m", "RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
-
 
     private final Path root;
     private final Path directory;

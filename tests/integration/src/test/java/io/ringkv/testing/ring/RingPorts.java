@@ -1,9 +1,6 @@
 package io.ringkv.testing.ring;
 
 import io.ringkv.testing.process.ClusterPorts;
-import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
