@@ -1,0 +1,193 @@
+package io.ringkv.testing.compat;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import io.ringkv.cli.CliContext;
+import io.ringkv.cli.Main;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/** Runs commands against an embedded cluster and lists their exit codes and the path and type of each JSON field. */
+final class JsonFields {
+    /**
+     * Run in this order, with {@code -o json} unless they name a format. The baselines quote these lines, so add new ones
+     * and leave the others unchanged. The output of the previous command is in {@code DIR/previous}.
+     */
+    private static final String COMMANDS = """
+            wait --for balanced --timeout 2m
+            version
+            cluster bootstrap --managers MANAGER --servers 4 --shards 2
+            put a 1
+            get a
+            get missing
+            incr a
+            cas b 1 --if-absent
+            cas b 2 --expect 7
+            cas b --delete --expect 1
+            batch incr_{t}a_1 put_{t}b_x
+            batch incr_{t}a_1 incr_{t}b_1
+            incr {t}b
+            mget a missing
+            mget a missing -o jsonl
+            scan
+            scan --keys-only
+            scan -o jsonl
+            export DIR/data.jsonl
+            export --digest-only
+            import DIR/data.jsonl
+            del a missing
+            no-such-command
+            get a --no-such-flag
+            server -D no-such-setting=1
+            status
+            doctor
+            keyrange
+            locate a
+            ring show
+            server list
+            server list -o jsonl
+            shard list
+            manager list
+            manager add no-such-manager
+            manager remove m1
+            explain shard 1
+            explain server s1
+            plan now
+            plan join 1
+            plan remove s1
+            plan replication-factor 1
+            plan zone s1 a
+            recover plan
+            recover apply 1 --accept-loss
+            server confirm-down s1
+            server maintenance s1 on --for 1m
+            server maintenance s1 off
+            op pause
+            plan drain s1
+            apply DIR/previous
+            server undrain s1
+            op resume
+            server drain s1 --wait --timeout 2m
+            op list --all
+            op show 1
+            op cancel 9999
+            ring history
+            ring diff 1 EPOCH
+            get {t}a --consistency stale
+            server suspicion
+            server remove s1
+            cluster set replication-factor 3
+            bench --workload put --callers 1 --keys 10 --warm-up 100ms --time 500ms
+            lab list
+            lab sabotages
+            lab check DIR/history.edn
+            """;
+
+    private static final String HISTORY = """
+            {:process 0, :type :invoke, :f :write, :value 1}
+            {:process 0, :type :ok, :f :write, :value 1}
+            {:process 0, :type :invoke, :f :read, :value nil}
+            {:process 0, :type :ok, :f :read, :value 2}
+            """;
+
+    /** Fields that are always present, but that are null or empty depending on timing, placement or the machine. */
+    private static final Pattern UNSTABLE = Pattern.compile(
+            ".*\\.(accusers|catchingUp|clockAheadMillis|diskFullInSeconds|notices|problems|stalenessMillis|vouchers)"
+                    + "|(op show|plan zone) .*\\.(from|steps)|plan .*\\.(effects|remaining|warnings)");
+
+    /** Four servers and two shards. Long election timeouts keep the leaders in place on a busy machine. */
+    private static final EmbeddedClusterOptions CLUSTER =
+            new EmbeddedClusterOptions(4, 1, 2, 3, null, Duration.ofMinutes(1), 1_500, 2_000);
+
+    private JsonFields() {}
+
+    /** Each field has a line for its presence and, unless it is null or unstable, one for its type. */
+    static Set<String> collect(Path directory) throws IOException {
+        Set<String> lines = new TreeSet<>();
+        Files.writeString(directory.resolve("history.edn"), HISTORY);
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(CLUSTER)) {
+            for (String command : COMMANDS.lines().toList()) {
+                ByteArrayOutputStream out = new ByteArrayOutputStream();
+                ByteArrayOutputStream err = new ByteArrayOutputStream();
+                Map<String, String> environment = Map.of("RINGKV_ENDPOINTS", cluster.endpoints());
+                CliContext context = new CliContext(
+                        InputStream.nullInputStream(),
+                        out,
+                        err,
+                        environment,
+                        false,
+                        false,
+                        RingKvClient::connect,
+                        false);
+                int exitCode = Main.commandLine(context).execute(words(command, cluster, directory));
+                // What these two report depends on the machine and its load.
+                if (!command.matches("doctor|status")) {
+                    lines.add(command + " | exit " + exitCode);
+                }
+                Files.write(directory.resolve("previous"), out.toByteArray());
+                addFields(command + " | stdout", out.toString(UTF_8), lines);
+                for (String line : err.toString(UTF_8).lines().toList()) {
+                    addFields(command + " | stderr", line.startsWith("{") ? line : "", lines);
+                }
+            }
+        }
+        return lines;
+    }
+
+    /** Splits a command at spaces; an underscore stands for a space inside an argument. */
+    private static String[] words(String command, EmbeddedCluster cluster, Path directory) {
+        return Stream.of((command.contains(" -o ") ? command : command + " -o json").split(" "))
+                .map(word -> switch (word) {
+                    case "MANAGER" -> cluster.manager("m1").self().clientAddress();
+                    case "EPOCH" ->
+                        Long.toString(cluster.client().blocking().status().getRingEpoch());
+                    default -> word.replace('_', ' ').replace("DIR", directory.toString());
+                })
+                .toArray(String[]::new);
+    }
+
+    private static void addFields(String path, String json, Set<String> lines) throws IOException {
+        try (JsonParser parser = new JsonFactory().createParser(json)) {
+            while (parser.nextToken() != null) {
+                addValue(path + " $", parser, lines);
+            }
+        }
+    }
+
+    private static void addValue(String path, JsonParser parser, Set<String> lines) throws IOException {
+        JsonToken token = parser.currentToken();
+        lines.add(path);
+        if (token == JsonToken.VALUE_NULL || UNSTABLE.matcher(path).matches()) {
+            parser.skipChildren();
+        } else if (token == JsonToken.START_OBJECT) {
+            lines.add(path + " object");
+            while (parser.nextToken() != JsonToken.END_OBJECT) {
+                String name = parser.currentName();
+                parser.nextToken();
+                addValue(path + "." + name, parser, lines);
+            }
+        } else if (token == JsonToken.START_ARRAY) {
+            lines.add(path + " array");
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                addValue(path + "[]", parser, lines);
+            }
+        } else {
+            lines.add(path + (token.isNumeric() ? " number" : token.isBoolean() ? " boolean" : " string"));
+        }
+    }
+}

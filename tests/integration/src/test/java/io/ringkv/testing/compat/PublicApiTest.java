@@ -1,0 +1,94 @@
+package io.ringkv.testing.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.BlockingRingKvClient;
+import io.ringkv.client.Scan;
+import japicmp.cmp.JApiCmpArchive;
+import japicmp.cmp.JarArchiveComparator;
+import japicmp.cmp.JarArchiveComparatorOptions;
+import japicmp.model.JApiClass;
+import japicmp.model.JApiCompatibility;
+import japicmp.model.JApiCompatibilityChangeType;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import javassist.bytecode.ClassFile;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Programs written for a release still compile and link against this build, according to japicmp. */
+final class PublicApiTest {
+    @ParameterizedTest
+    @EnumSource
+    void isBinaryAndSourceCompatibleWithEveryRelease(ApiJar api, @TempDir Path directory) throws IOException {
+        Path current = ApiJar.write(api.classes(), directory.resolve("current.jar"));
+
+        assertThat(Release.all()).isNotEmpty();
+        for (Release release : Release.all()) {
+            assertThat(incompatibilities(release.directory().resolve(api.fileName()), current))
+                    .as("incompatible changes to %s since release %s", api.fileName(), release)
+                    .isEmpty();
+        }
+    }
+
+    @Test
+    void noticesARemovedMethodAndARemovedClass(@TempDir Path directory) throws IOException {
+        List<ClassFile> classes = ApiJar.CLIENT.classes();
+        Path before = ApiJar.write(classes, directory.resolve("before.jar"));
+        // Scan stays on the class path, as if it had moved to another artifact.
+        classes.removeIf(file -> file.getName().equals(Scan.class.getName()));
+        classes.stream()
+                .filter(file -> file.getName().equals(BlockingRingKvClient.class.getName()))
+                .forEach(file -> file.getMethods().remove(file.getMethod("locate")));
+
+        assertThat(incompatibilities(before, ApiJar.write(classes, directory.resolve("after.jar"))))
+                .contains(
+                        "io.ringkv.client.BlockingRingKvClient.locate: METHOD_REMOVED",
+                        "io.ringkv.client.Scan: CLASS_REMOVED");
+    }
+
+    private static List<String> incompatibilities(Path before, Path after) {
+        JarArchiveComparatorOptions options = new JarArchiveComparatorOptions();
+        options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
+        options.setOldClassPath(classPath(before));
+        options.setNewClassPath(classPath(after));
+        List<String> found = new ArrayList<>();
+        for (JApiClass type : new JarArchiveComparator(options).compare(archive(before), archive(after))) {
+            String name = type.getFullyQualifiedName();
+            add(name, type, found);
+            add(name + " superclass", type.getSuperclass(), found);
+            type.getInterfaces()
+                    .forEach(each -> add(name + " implements " + each.getFullyQualifiedName(), each, found));
+            type.getConstructors().forEach(each -> add(name + " constructor", each, found));
+            type.getMethods().forEach(each -> add(name + "." + each.getName(), each, found));
+            type.getFields().forEach(each -> add(name + "." + each.getName(), each, found));
+        }
+        return found;
+    }
+
+    private static void add(String name, JApiCompatibility element, List<String> found) {
+        element.getCompatibilityChanges().stream()
+                .filter(change -> !change.isBinaryCompatible() || !change.isSourceCompatible())
+                // A new protobuf field adds getters to an interface that only generated code implements.
+                .filter(change -> change.getType() != JApiCompatibilityChangeType.METHOD_ADDED_TO_INTERFACE
+                        || !name.matches("io\\.ringkv\\.rpc\\..*OrBuilder\\..*"))
+                .forEach(change -> found.add(name + ": " + change.getType()));
+    }
+
+    private static JApiCmpArchive archive(Path jar) {
+        return new JApiCmpArchive(jar.toFile(), "");
+    }
+
+    private static List<String> classPath(Path jar) {
+        return Stream.concat(
+                        Stream.of(jar.toString()),
+                        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator)))
+                .toList();
+    }
+}

@@ -1,0 +1,45 @@
+package io.ringkv.testing.compat;
+
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+
+/** The steps of {@code scripts/compat/make-fixtures} that run with the release on the class path. */
+final class Recorder {
+    private Recorder() {}
+
+    public static void main(String[] args) throws IOException {
+        if (args[0].equals("interfaces")) {
+            recordInterfaces(Path.of(args[1]), Path.of(args[2]));
+            return;
+        }
+        Path path = Path.of(args[2]);
+        try (RingKvClient client = RingKvClient.connect(ClientOptions.of(args[1]))) {
+            switch (args[0]) {
+                case "write" ->
+                    Files.write(
+                            path,
+                            StoredData.write(client, args[3]),
+                            StandardOpenOption.CREATE,
+                            StandardOpenOption.APPEND);
+                case "purge" -> StoredData.writeUntilLogsArePurged(client, path);
+                case "describe" -> Files.write(path, StoredData.describe(client));
+                default -> throw new IllegalArgumentException("unknown step: " + args[0]);
+            }
+        }
+    }
+
+    private static void recordInterfaces(Path out, Path clusterScript) throws IOException {
+        Files.write(out.resolve("protocol.txt"), Interfaces.protocol());
+        Files.write(out.resolve("commands.txt"), Interfaces.commands());
+        Files.write(out.resolve("cluster-script.txt"), Interfaces.clusterScript(clusterScript));
+        Files.write(out.resolve("codes.txt"), Interfaces.codes());
+        for (ApiJar api : ApiJar.values()) {
+            ApiJar.write(api.classes(), out.resolve(api.fileName()));
+        }
+        Files.write(out.resolve("json-fields.txt"), JsonFields.collect(Files.createTempDirectory(out.getParent(), "")));
+    }
+}

@@ -1,0 +1,45 @@
+package io.ringkv.testing.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.SourceTree;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** The directory of fixtures of one release. */
+record Release(Path directory) {
+    /** For {@code @MethodSource}. */
+    static final String ALL = "io.ringkv.testing.compat.Release#all";
+
+    static List<Release> all() throws IOException {
+        try (Stream<Path> directories = Files.list(SourceTree.path("tests/integration/src/test/resources/compat"))) {
+            return directories
+                    .filter(Files::isDirectory)
+                    .sorted()
+                    .map(Release::new)
+                    .toList();
+        }
+    }
+
+    List<String> lines(String file) throws IOException {
+        List<String> lines = Files.readAllLines(directory.resolve(file));
+        assertThat(lines).as("%s of release %s", file, this).isNotEmpty();
+        return lines;
+    }
+
+    /** Fails with the lines of a baseline that this build no longer has. Additions are compatible. */
+    void assertStillPresent(String file, Collection<String> current) throws IOException {
+        assertThat(lines(file).stream().filter(line -> !current.contains(line)))
+                .as("in %s of release %s, but missing from this build", file, this)
+                .isEmpty();
+    }
+
+    @Override
+    public String toString() {
+        return String.valueOf(directory.getFileName());
+    }
+}

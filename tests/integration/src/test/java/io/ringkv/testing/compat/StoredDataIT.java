@@ -1,0 +1,99 @@
+package io.ringkv.testing.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import com.google.protobuf.TextFormat;
+import io.ringkv.client.BlockingRingKvClient;
+import io.ringkv.client.Bytes;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.Request;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/**
+ * This build opens the data directories of every release and finds everything in them.
+ *
+ * <p>The directories store their addresses, so the cases use the same fixed ports and must run one after another.
+ */
+final class StoredDataIT {
+    /** With the boot id of the fixtures, a cleanly stopped server reuses its stores. With another, it rebuilds them. */
+    static Stream<Arguments> dataSets() throws IOException {
+        return Release.all().stream()
+                .flatMap(release -> Stream.of(
+                        arguments(release, "stopped", "fixture"),
+                        arguments(release, "stopped", "rebooted"),
+                        arguments(release, "killed", "fixture")));
+    }
+
+    @ParameterizedTest(name = "{0}, {1}, boot id {2}")
+    @MethodSource("dataSets")
+    void findsEverythingAndAcceptsWrites(Release release, String set, String bootId, @TempDir Path directory)
+            throws IOException {
+        unzip(release.directory().resolve(set + ".zip"), directory);
+        assertThat(StoredData.hasFirstLogSegment(directory.toFile(), ""))
+                .as("a log is complete, so the fixture would open without its snapshots")
+                .isFalse();
+        List<String> state = release.lines(set + "-state.txt");
+        assertThat(state).anyMatch(line -> line.matches("operation \\d+ MOVE\\w* .* DONE"));
+        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), bootId);
+
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(4)
+                .withShards(2)
+                .withDirectory(directory)
+                .withServerSetting("boot-id-file", bootIdFile.toString()))) {
+            BlockingRingKvClient client = cluster.client().blocking();
+            assertThat(StoredData.describe(cluster.client())).containsExactlyElementsOf(state);
+
+            for (String line : release.lines(set + "-sessions.txt")) {
+                String[] parts = line.split(StoredData.ARROW, 2);
+                Reply reply = StoredData.execute(client, TextFormat.parse(parts[0], Request.class));
+                assertThat(StoredData.result(reply)).as(line).isEqualTo(parts[1]);
+                assertThat(reply.getDuplicate()).as("duplicate: %s", line).isTrue();
+            }
+            assertThat(StoredData.describe(cluster.client()))
+                    .as("after the retries")
+                    .containsExactlyElementsOf(state);
+
+            for (String key : StoredData.keyOnEachShard(client, "filler")) {
+                long revision =
+                        client.get(Bytes.utf8(key)).entry().orElseThrow().modRevision();
+                assertThat(client.put(Bytes.utf8(key), Bytes.utf8("new")).revision())
+                        .isGreaterThan(revision);
+            }
+            StoredData.setPaused(cluster.client(), false);
+        } finally {
+            // A replica that was rebuilt from its peers would hide an unreadable file. If the cluster did not start,
+            // this names the cause.
+            try (Stream<Path> files = Files.walk(directory)) {
+                assertThat(files.map(file -> directory.relativize(file).toString()))
+                        .filteredOn(file -> file.matches(".*\\.damaged|.*/quarantine/[^/]+"))
+                        .as("files of release %s that this build quarantined", release)
+                        .isEmpty();
+            }
+        }
+    }
+
+    private static void unzip(Path archive, Path directory) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(archive))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (entry.isDirectory()) {
+                    Files.createDirectories(directory.resolve(entry.getName()));
+                } else {
+                    Files.copy(zip, directory.resolve(entry.getName()));
+                }
+            }
+        }
+    }
+}
