@@ -2,37 +2,115 @@ package io.ringkv.testing.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
 import io.ringkv.common.SourceTree;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import picocli.CommandLine;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine.MissingParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Every command in the guide exists, with the flags it is shown with. */
+/** Checks that the command line accepts the {@code ringkv} commands that the manual shows. Nothing is executed. */
 final class OperatingGuideTest {
 
-    private static final Path GUIDE = SourceTree.path("docs/operating.md");
+    private static final List<String> PAGES = List.of(
+            "README.md",
+            "docs/cli.md",
+            "docs/operating.md",
+            "docs/troubleshooting.md",
+            "docs/performance.md",
+            "docs/reliability.md");
+
+    /** The arguments of a command at the start of a line or after a pipe, up to a comment, pipe or redirection. */
+    private static final Pattern EXAMPLE =
+            Pattern.compile("(?m)(?:^|\\| )(?:\\./)?(?:scripts/)?ringkv ((?:\"[^\"\n]*\"|[^\"#|>`\n])+)");
+
+    /** The arguments of a command in running text. A placeholder such as {@code COMMAND} is not a command. */
+    private static final Pattern MENTION = Pattern.compile("`ringkv ([a-z][^`]*)`");
+
+    private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
 
     @ParameterizedTest
-    @MethodSource("commands")
-    void commandExistsAsItIsShown(String line) {
-        CommandLine root = Main.commandLine(CliContext.ofProcess());
-        String[] words = line.substring("ringkv ".length()).split(" > ", 2)[0].split(" +");
-
-        assertThatCode(() -> root.parseArgs(words)).as(line).doesNotThrowAnyException();
+    @MethodSource("examples")
+    void exampleParses(String arguments) {
+        assertThatCode(() -> parse(arguments)).as("ringkv " + arguments).doesNotThrowAnyException();
     }
 
-    static List<String> commands() throws IOException {
-        List<String> commands = Files.readAllLines(GUIDE).stream()
-                .filter(line -> line.startsWith("ringkv "))
+    @ParameterizedTest
+    @MethodSource("mentions")
+    void mentionedCommandExists(String arguments) {
+        assertThatCode(() -> parseAllowingMissingArguments(arguments))
+                .as("ringkv " + arguments)
+                .doesNotThrowAnyException();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"statue", "status --no-such-flag", "server dry s4"})
+    void rejectsUnknownCommandsAndFlags(String arguments) {
+        assertThatThrownBy(() -> parseAllowingMissingArguments(arguments))
+                .isInstanceOf(UnmatchedArgumentException.class);
+    }
+
+    @Test
+    void findsExamplesInShellLines() {
+        String page = """
+                ringkv ring show -o svg > ring.svg
+                ./scripts/ringkv dev --exec "put a b; get a"   # comment
+                scripts/sample-data | scripts/ringkv import \\
+                -
+                scripts/cluster up
+                """;
+
+        assertThat(find(EXAMPLE, page))
+                .containsExactly("ring show -o svg", "dev --exec \"put a b; get a\"", "import -");
+    }
+
+    static List<String> examples() throws IOException {
+        List<String> examples = new ArrayList<>();
+        for (String page : PAGES) {
+            examples.addAll(find(EXAMPLE, Files.readString(SourceTree.path(page))));
+        }
+        assertThat(examples).hasSizeGreaterThan(60);
+        return examples.stream().distinct().toList();
+    }
+
+    static List<String> mentions() throws IOException {
+        List<String> mentions = new ArrayList<>();
+        for (String page : PAGES) {
+            mentions.addAll(find(MENTION, Files.readString(SourceTree.path(page))));
+        }
+        return mentions.stream().distinct().toList();
+    }
+
+    private static List<String> find(Pattern pattern, String page) {
+        return pattern.matcher(page.replace("\\\n", ""))
+                .results()
+                .map(match -> match.group(1).strip())
                 .toList();
-        assertThat(commands).hasSizeGreaterThan(20);
-        return commands;
+    }
+
+    private static void parse(String arguments) {
+        String[] words = WORD.matcher(arguments)
+                .results()
+                .map(word -> word.group(1) != null ? word.group(1) : word.group(2))
+                .toArray(String[]::new);
+        Main.commandLine(CliContext.ofProcess()).parseArgs(words);
+    }
+
+    private static void parseAllowingMissingArguments(String arguments) {
+        try {
+            parse(arguments);
+        } catch (MissingParameterException expected) {
+            // Running text may name a command without its arguments.
+        }
     }
 }
