@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores the latest shard map on disk, so that a server that starts while no manager answers still knows the cluster. The file is only a cache, and is ignored if it is missing or corrupt.
+ * Stores the latest shard map on disk, so that a server that starts while no manager answers still knows the cluster.
+ * The file is only a cache, and is ignored if it is missing or corrupt.
  *
  * <pre>
  * magic   8 bytes  "RKVSHMAP"

@@ -58,9 +58,9 @@ import org.slf4j.LoggerFactory;
  *
  * One call to a server asks about all shards that have waiting reads, so the cost does not grow with shards or readers.
  * The fewest servers that can suffice are asked first; after {@link BarrierSettings#hedgeMillis()}, or as soon as one
- * fails, the others too, and a server that failed is asked last from then on. A shard takes part in one round at a time; a round
- * that is late gives way to the next one with other shards. The next round begins before the store is read for the
- * finished one.
+ * fails, the others too, and a server that failed is asked last from then on. A shard takes part in one round at a
+ * time; a round that is late gives way to the next one with other shards. The next round begins before the store is
+ * read for the finished one.
  *
  * <p>An answer with a higher term is conclusive: the waiting reads get NOT_LEADER, and the shard asks no more until its
  * own term or role changes. Missing answers also fail the reads. A leader for which that goes on for {@link

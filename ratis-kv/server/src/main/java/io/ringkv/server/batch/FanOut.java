@@ -62,11 +62,11 @@ final class FanOut {
     }
 
     /**
-     * Collects the reply targets of a batch of replies, so that each is flushed once, after the last reply: a reply that is
-     * flushed alone costs a frame of its own.
+     * Collects the reply targets of a batch of replies, so that each is flushed once, after the last reply: a reply
+     * that is flushed alone costs a frame of its own.
      *
-     * <p>A few streams receive nearly all replies, so a short list is searched linearly. When the list overflows, targets
-     * are flushed more than once, which costs extra frames but loses no reply.
+     * <p>A few streams receive nearly all replies, so a short list is searched linearly. When the list overflows,
+     * targets are flushed more than once, which costs extra frames but loses no reply.
      */
     private static final class FlushSet {
         private static final int MAX_TARGETS = 32;

@@ -318,9 +318,10 @@ public final class ShardBatcher {
     /**
      * The entry that has been taken from the queue and has no outcome yet.
      *
-     * <p>The outcome may arrive while the call that submitted the entry is still on the stack, or later on another thread.
-     * Whichever of the two events (outcome delivered, submitting call returned) happens second continues with the next
-     * entry. A series of entries that are all rejected immediately is therefore handled in a loop, not by recursion.
+     * <p>The outcome may arrive while the call that submitted the entry is still on the stack, or later on another
+     * thread. Whichever of the two events (outcome delivered, submitting call returned) happens second continues with
+     * the next entry. A series of entries that are all rejected immediately is therefore handled in a loop, not by
+     * recursion.
      */
     private static final class InFlight {
         /** Writes of the entry, in its order; changed only before it is submitted. */

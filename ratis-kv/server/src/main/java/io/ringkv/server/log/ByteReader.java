@@ -7,11 +7,11 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * Reads the fields of our formats from a slice of an array, in place: fixed-size numbers big-endian, varints as unsigned
- * LEB128 of at most ten bytes.
+ * Reads the fields of our formats from a slice of an array, in place: fixed-size numbers big-endian, varints as
+ * unsigned LEB128 of at most ten bytes.
  *
  * <p>Never reads outside the slice; what does not fit is a {@link MalformedBytesException}. Reusable by {@link #reset}.
- * One thread.
+ * Not thread-safe.
  */
 public final class ByteReader {
 

@@ -6,7 +6,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /**
- * Writes the fields of our formats into an array that grows; the counterpart of {@link ByteReader}. One thread.
+ * Writes the fields of our formats into an array that grows; the counterpart of {@link ByteReader}. Not thread-safe.
  */
 public final class ByteWriter {
 

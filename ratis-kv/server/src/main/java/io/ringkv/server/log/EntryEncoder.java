@@ -10,7 +10,7 @@ import java.util.Objects;
  * must stay unchanged until then. The size is known at any time before. Refuses what no log may hold, because an entry
  * that replicas cannot read stops all of them.
  *
- * <p>Reusable: {@code finish} and {@link #clear} empty it. One thread.
+ * <p>Reusable: {@code finish} and {@link #clear} empty it. Not thread-safe.
  */
 public final class EntryEncoder {
 

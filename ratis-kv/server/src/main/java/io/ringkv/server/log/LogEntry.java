@@ -80,7 +80,7 @@ public final class LogEntry {
         return entry;
     }
 
-    /** Walks over all operations once, so that apply meets nothing unknown in the middle of an entry. */
+    /** Iterates over all operations once, so that apply meets nothing unknown in the middle of an entry. */
     private void checkOperations() throws EntryFormatException {
         OperationCursor cursor = operations();
         try {

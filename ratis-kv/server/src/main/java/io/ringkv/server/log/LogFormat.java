@@ -20,7 +20,7 @@ public final class LogFormat {
     /** Bytes of an operation before its fields. */
     public static final int OPERATION_PREFIX_BYTES = 8;
 
-    /** Most operations of an entry. */
+    /** Maximum number of operations of an entry. */
     public static final int MAX_OPERATIONS = 65_536;
 
     /** "RKLE". */

@@ -4,7 +4,7 @@ import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
 
-/** Walks over the items of a batch in place. One thread; reused. */
+/** Iterates over the items of a batch in place. Reusable; not thread-safe. */
 final class BatchItems {
 
     private final FieldCursor batch = new FieldCursor();

@@ -4,11 +4,11 @@ import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.MalformedBytesException;
 
 /**
- * Walks over the fields of an encoded protobuf message in place.
+ * Iterates over the fields of an encoded protobuf message in place.
  *
- * <p>Written by hand because apply runs it for every operation: nothing is copied, and what a body means does not depend on
- * the version of a library. Unknown fields are passed over; groups, which no proto3 message has, are malformed. One thread;
- * reusable.
+ * <p>Written by hand because apply runs it for every operation: nothing is copied, and what a body means does not
+ * depend on the version of a library. Unknown fields are passed over; groups, which no proto3 message has, are
+ * malformed. Reusable; not thread-safe.
  */
 final class FieldCursor {
 

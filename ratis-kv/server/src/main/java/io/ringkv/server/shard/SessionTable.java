@@ -39,7 +39,7 @@ public final class SessionTable {
     /** Longest idle time that is granted. */
     public static final long MAX_IDLE_MILLIS = 60 * 60_000L;
 
-    /** Most sessions that one EXPIRE forgets. */
+    /** Maximum number of sessions that one EXPIRE forgets. */
     public static final int MAX_EXPIRED_PER_ENTRY = 64;
 
     /** Keeps results apart from sessions in the digest. */

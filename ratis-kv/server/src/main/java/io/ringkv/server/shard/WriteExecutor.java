@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes a write that has passed the session checks: either on one key, or an atomic batch on several. A batch is one
- * mutation with one revision. One thread; reused.
+ * mutation with one revision. Reusable; not thread-safe.
  */
 final class WriteExecutor {
 

@@ -47,7 +47,7 @@ public interface ShardStore {
     /** Closes without keeping the contents. Never throws. */
     void discard();
 
-    /** Walks over keys in order. One thread. */
+    /** Iterates over keys in order. Not thread-safe. */
     interface StoreCursor {
         /**
          * Moves to the next key.

@@ -21,7 +21,7 @@ public interface StoreProvider {
     /** Fills a new file with records that come in order, much faster than one by one. */
     Loader load(Path file) throws IOException;
 
-    /** Takes the records of a new store. One thread. */
+    /** Takes the records of a new store. Not thread-safe. */
     interface Loader {
         /** Adds a record; keys must ascend strictly. */
         void add(byte[] key, byte[] record);

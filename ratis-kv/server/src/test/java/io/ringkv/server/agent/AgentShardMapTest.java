@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Where the agent gets the shard map from, and which one it believes. */
+/** Tests where the agent gets the shard map from, and which map it trusts. */
 class AgentShardMapTest extends AgentWithManagers {
     @Test
     void followsTheShardMapAndTheManagersItNames() {
@@ -31,8 +31,8 @@ class AgentShardMapTest extends AgentWithManagers {
     }
 
     /**
-     * The fear: servers that subscribed to each other while the managers were away give each other signs of life for ever,
-     * and hear of no newer map.
+     * Guards against: servers that subscribed to each other while the managers were away exchange keepalives
+     * indefinitely and never receive a newer map.
      */
     @Test
     void leavesASourceOfTheShardMapThatIsBehind() {
@@ -74,7 +74,7 @@ class AgentShardMapTest extends AgentWithManagers {
         assertThat(maps.current().orElseThrow().managers()).containsExactly(manager.record());
     }
 
-    /** The fear: a manager with an old map sends the server to managers that are long gone. */
+    /** Guards against: a manager with an old map sends the server to managers that are long gone. */
     @Test
     void goesByTheNewestMapThatItKnows() throws Exception {
         FakeManager present = manager(1);

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Makes agents, and managers that only pretend, and closes them after each test. */
+/** Creates agents and fake managers, and closes them after each test. */
 abstract class AgentWithManagers {
     static final ClusterId CLUSTER = new ClusterId(new UUID(1, 1));
     static final ClusterId OTHER = new ClusterId(new UUID(2, 2));

@@ -45,7 +45,7 @@ class DiskTrendTest {
     }
 
     @Test
-    void countsOnlyOneLookAMinute() {
+    void keepsOnlyOneSampleAMinute() {
         for (int i = 0; i < 1_000; i++) {
             trend.sample(i * 500L, 10_000 - i);
         }

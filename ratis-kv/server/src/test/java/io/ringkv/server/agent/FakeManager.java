@@ -46,7 +46,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** A manager as far as a server can tell: answers as told, remembers what it was asked. Both doors on one port. */
+/**
+ * A fake manager that answers as configured and records its requests. It serves its client and peer services on one
+ * port.
+ */
 final class FakeManager implements AutoCloseable {
 
     final List<RegisterRequest> registrations = new CopyOnWriteArrayList<>();

@@ -12,7 +12,7 @@ import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.server.fake.Await;
 import org.junit.jupiter.api.Test;
 
-/** The agent against managers that only pretend, over real connections. */
+/** Tests the agent against fake managers, over real connections. */
 class ManagerAgentTest extends AgentWithManagers {
     @Test
     void findsTheLeaderFromAnyManagerAndReports() {
@@ -119,9 +119,12 @@ class ManagerAgentTest extends AgentWithManagers {
         assertThat(refusals).isEmpty();
     }
 
-    /** The fear: one address that another cluster uses again stops all servers as soon as their own manager is away. */
+    /**
+     * Guards against: one address that another cluster uses again stops all servers as soon as their own manager is
+     * away.
+     */
     @Test
-    void goesOnWhenAStrangerHasTheAddressOfAManagerThatIsGone() {
+    void continuesWhenAForeignProcessTakesOverAManagersAddress() {
         FakeManager own = manager(1);
         FakeManager foreign = new FakeManager(OTHER, 2, loops);
         open.add(foreign);
@@ -141,7 +144,7 @@ class ManagerAgentTest extends AgentWithManagers {
     }
 
     @Test
-    void stopsWhenItIsRefusedForGoodAndWaitsWhenForNow() {
+    void stopsOnAPermanentRejectionAndRetriesATemporaryOne() {
         FakeManager manager = manager(1);
         publish(1, manager);
         manager.refuse(ErrorCode.MANAGER_BEHIND);
@@ -185,7 +188,7 @@ class ManagerAgentTest extends AgentWithManagers {
     }
 
     @Test
-    void announcesAnOrderlyStop() {
+    void announcesAGracefulShutdown() {
         FakeManager manager = manager(1);
         publish(1, manager);
         ManagerAgent agent = agent(CLUSTER, manager);

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Other servers, whose answers are in the test's hands. */
+/** Fake peers whose answers the test controls. */
 final class AskedPeers implements PeerConfirmations {
     private final List<Ask> asks = new ArrayList<>();
 

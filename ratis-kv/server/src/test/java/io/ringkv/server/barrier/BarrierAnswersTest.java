@@ -102,7 +102,7 @@ class BarrierAnswersTest {
     }
 
     @Test
-    void aHigherTermRefusesAtOnceAndSilencesTheShard() {
+    void aHigherTermRefusesAtOnceAndStopsFurtherRounds() {
         ReadProbe read = fixture.read(replica);
         fixture.answer(peers.takeOne(), 6);
         read.assertRefused(ErrorCode.NOT_LEADER);
@@ -169,14 +169,14 @@ class BarrierAnswersTest {
     }
 
     @Test
-    void asksWhoeverFailedLastFromThenOn() {
+    void deprioritizesAServerThatFailed() {
         failServer2Once();
         fixture.read(replica);
         assertThat(peers.takeOne().server()).isEqualTo(server(3));
     }
 
     @Test
-    void asksWhoeverWasLateLastFromThenOn() {
+    void deprioritizesAServerThatWasLate() {
         fixture.read(replica);
         peers.takeOne();
         fixture.loop.advanceMillis(8);
@@ -186,7 +186,7 @@ class BarrierAnswersTest {
     }
 
     @Test
-    void asksWhoeverSaidNoLastFromThenOn() {
+    void deprioritizesAServerThatSaidNo() {
         fixture.read(replica);
         fixture.answer(peers.takeOne(), 0);
         fixture.confirm(peers.takeOne());

@@ -11,9 +11,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /**
- * Whatever happens, in whatever order, every read is answered once: random reads, answers of every kind, silence, changes of
- * term, role and voters, replicas that close or fail, and at times the end of the barrier. ({@link ReadProbe} fails on a
- * second answer.) The feared failures are a read that hangs and a limit that leaks until nothing is let in any more.
+ * Whatever happens, in whatever order, every read is answered once: random reads, answers of every kind, missing
+ * answers, changes of term, role and voters, replicas that close or fail, and at times the end of the barrier.
+ * ({@link ReadProbe} fails on a second answer.) It guards against a read that hangs and a limit that leaks until no
+ * read is admitted.
  */
 class BarrierChaosTest {
     private static final int SEEDS = 2_000;

@@ -8,8 +8,8 @@ import io.ringkv.common.wire.IdMessages;
 import java.util.UUID;
 
 /**
- * A barrier of server 1 with its loop, clock and peers in the test's hands. Asks one peer at first, the others after 8 ms,
- * gives a round up after 800 ms, and makes a leader step down after 1 s.
+ * A barrier of server 1 with its loop, clock and peers controlled by the test. Asks one peer at first, the others after
+ * 8 ms, gives a round up after 800 ms, and makes a leader step down after 1 s.
  */
 final class BarrierFixture {
     static final ServerId SELF = VoterIds.server(1);

@@ -5,8 +5,8 @@ import io.ringkv.server.proto.ConfirmTermsRequest;
 import io.ringkv.server.replica.ShardReplica;
 
 /**
- * What the barrier of one server in the model gets to see, and can thus be made to believe; by itself the truth. Mistakes that
- * the barrier might make are made around it, so that the code that is tested has no switch for them.
+ * Wraps what one model server's barrier sees; by default it changes nothing. Bugs are injected around the barrier, so
+ * that the code under test needs no switches for them.
  */
 class BarrierMutant {
     /** The replica of one opening, as the barrier sees it. */

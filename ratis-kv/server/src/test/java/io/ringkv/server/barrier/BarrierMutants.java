@@ -21,11 +21,11 @@ import java.util.function.LongBinaryOperator;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Mistakes that a barrier might make. Each gives up one thing that the argument needs. */
+/** Bugs that a barrier could have. Each drops one premise of the correctness argument. */
 final class BarrierMutants {
     private BarrierMutants() {}
 
-    /** No barrier at all: whoever believes to lead answers. */
+    /** No barrier at all: any server that considers itself leader answers. */
     static BarrierMutant askNobody() {
         return new BarrierMutant() {
             @Override
@@ -290,7 +290,7 @@ final class BarrierMutants {
         };
     }
 
-    /** The commit index is the one of an earlier look, from before the read arrived. */
+    /** The commit index is stale: it was read before the read arrived. */
     static BarrierMutant rememberTheCommitIndex() {
         return new BarrierMutant() {
             @Override
@@ -316,7 +316,7 @@ final class BarrierMutants {
             @Override
             ShardReplica replica(BarrierOnlyReplica real, ModelRaft raft) {
                 return new SeenReplica(real) {
-                    /** How many looks ago the view is from that is shown. */
+                    /** The age of the view that is returned, in calls. */
                     private static final int LOOKS = 8;
 
                     private final Deque<DivisionView> looks = new ArrayDeque<>();

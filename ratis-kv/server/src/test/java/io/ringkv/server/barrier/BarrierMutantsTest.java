@@ -10,13 +10,14 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * The model of {@link BarrierSimulationTest} can see: every mistake leads to a stale read within some seeds. Each
- * mistake is made around the barrier, by what it gets to see.
+ * Shows that the model of {@link BarrierSimulationTest} detects bugs: every injected mistake leads to a stale read
+ * within some seeds. Each mistake is made around the barrier, by what it gets to see.
  *
- * <p>What is no mistake, since it shows nothing in any number of seeds, and why: one of the leader's two looks at its own term
- * (before the round, and again after it) would be enough, as long as it comes after the read; of an even number of voters,
- * half would be enough, since the other half elects nobody; a voter in a lower term could count as yes, if it were certain that
- * it never forgets a higher one; the term of a voter's last entry would do, since a majority holds what is committed.
+ * <p>These changes cause no stale read with any number of seeds: one of the leader's two checks of its own term (before
+ * the round, and again after it) would be enough, as long as it comes after the read; of an even number of voters, half
+ * would be enough, since the other half elects nobody; a voter in a lower term could count as yes, if it were certain
+ * that it never forgets a higher one; the term of a voter's last entry would do, since a majority holds what is
+ * committed.
  */
 class BarrierMutantsTest {
     private static final int SEEDS = 2_000;

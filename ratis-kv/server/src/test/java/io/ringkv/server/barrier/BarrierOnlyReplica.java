@@ -9,7 +9,7 @@ import io.ringkv.server.shard.EntryOutcome;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/** The part of a replica that the barrier has no business with. */
+/** Stubs out the methods of a replica that the barrier never calls. */
 abstract class BarrierOnlyReplica implements ShardReplica {
     private final ShardId shard;
 

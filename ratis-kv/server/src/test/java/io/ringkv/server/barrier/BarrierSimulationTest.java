@@ -25,7 +25,7 @@ class BarrierSimulationTest {
             deposed += result.refused().getOrDefault(ErrorCode.NOT_LEADER, 0);
             unconfirmed += result.refused().getOrDefault(ErrorCode.READ_NOT_CONFIRMED, 0);
         }
-        // The model is no graveyard, and it reaches the states in question.
+        // The model makes progress and reaches the relevant states.
         assertThat(served).isGreaterThan(50L * SEEDS);
         assertThat(deposed).isGreaterThan(SEEDS);
         assertThat(unconfirmed).isGreaterThan(SEEDS);

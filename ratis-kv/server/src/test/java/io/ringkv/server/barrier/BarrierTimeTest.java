@@ -7,7 +7,7 @@ import io.ringkv.server.barrier.AskedPeers.Ask;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Silence, slow shards, limits, failures and the end: every read is answered once, and soon. */
+/** Tests unresponsive peers, slow shards, limits, failures and shutdown: every read is answered once, and promptly. */
 class BarrierTimeTest {
     private final BarrierFixture fixture = new BarrierFixture();
     private final AskedPeers peers = fixture.peers;
@@ -28,7 +28,7 @@ class BarrierTimeTest {
     }
 
     @Test
-    void anAnswerAfterTheTimeLimitChangesNothing() {
+    void anAnswerAfterTheTimeoutChangesNothing() {
         ReadProbe read = fixture.read(replica);
         Ask ask = peers.takeOne();
         fixture.loop.advanceMillis(800);
@@ -48,7 +48,7 @@ class BarrierTimeTest {
     }
 
     @Test
-    void aSuccessInBetweenEndsTheDoubt() {
+    void aSuccessInBetweenResetsTheFailures() {
         fixture.read(replica);
         fixture.loop.advanceMillis(800);
         peers.take();
@@ -60,7 +60,7 @@ class BarrierTimeTest {
     }
 
     @Test
-    void twoFailuresAnHourApartAreNoHourOfSilence() {
+    void twoFailuresAnHourApartAreNotConsecutive() {
         fixture.read(replica);
         fixture.loop.advanceMillis(800);
         fixture.loop.advanceMillis(3_600_000);
@@ -173,7 +173,7 @@ class BarrierTimeTest {
     }
 
     @Test
-    void aReadThatFailsWhenItIsToldDoesNotHarmTheOthers() {
+    void aThrowingReadCallbackDoesNotAffectTheOthers() {
         replica.voters = VoterIds.of(1);
         ReadProbe bad = fixture.arrive(replica).throwing();
         ReadProbe good = fixture.arrive(replica);
@@ -187,7 +187,7 @@ class BarrierTimeTest {
     }
 
     @Test
-    void aReplicaThatFailsDoesNotHarmTheOthers() {
+    void aFailingReplicaDoesNotAffectTheOthers() {
         replica.failure = new IllegalStateException("no such division");
         ReadProbe bad = fixture.arrive(replica);
         ReadProbe good = fixture.arrive(other);
@@ -198,7 +198,7 @@ class BarrierTimeTest {
     }
 
     @Test
-    void aReplicaThatFailsAfterTheRoundDoesNotHarmTheOthers() {
+    void aReplicaThatFailsAfterTheRoundDoesNotAffectTheOthers() {
         ReadProbe bad = fixture.arrive(replica);
         ReadProbe good = fixture.arrive(other);
         fixture.loop.run();

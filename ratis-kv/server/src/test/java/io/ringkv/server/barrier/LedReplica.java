@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A replica that says of its division what the test says: at first that it leads three voters in term 5. One thread. */
+/** A replica whose division state the test sets; initially it leads three voters in term 5. Not thread-safe. */
 final class LedReplica extends BarrierOnlyReplica {
     private record ApplyWait(long index, Runnable action, Runnable closed) {}
 

@@ -14,8 +14,9 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An event loop and its clock in the hands of the test: tasks run when the test says so, on its thread, in the order in which
- * they are due; time passes when the test says so. Time starts near the overflow, where careless comparisons fail.
+ * An event loop and its clock controlled by the test: tasks run when the test says so, on its thread, in the order in
+ * which they are due; time passes when the test says so. Time starts near the overflow, where careless comparisons
+ * fail.
  */
 final class ManualLoop extends AbstractExecutorService implements ScheduledExecutorService, NanoClock {
     private static final long START_NANOS = Long.MAX_VALUE - 1_000_000_000L;

@@ -34,17 +34,17 @@ final class ModelCluster {
         }
     }
 
-    /** What came of a run. */
+    /** The result of a run. */
     record Result(int served, int stale, Map<ErrorCode, Integer> refused, List<String> staleReads) {}
 
     private final ModelNetwork net;
-    private final ModelFaults trouble;
+    private final ModelFaults faultProfile;
     private final List<ModelServer> servers = new ArrayList<>();
     private final Map<ErrorCode, Integer> refused = new EnumMap<>(ErrorCode.class);
     private final List<String> staleReads = new ArrayList<>();
     private final long readNanos;
     private final long writeNanos;
-    /** What was committed, for ever. */
+    /** All entries committed so far. */
     private final List<ModelRaft.Entry> committed = new ArrayList<>();
 
     private int served;
@@ -53,15 +53,16 @@ final class ModelCluster {
 
     private ModelCluster(long seed, Supplier<BarrierMutant> mutants) {
         Random random = new Random(seed);
-        trouble = ModelFaults.of(seed, random);
-        net = new ModelNetwork(random, trouble.servers());
+        faultProfile = ModelFaults.of(seed, random);
+        net = new ModelNetwork(random, faultProfile.servers());
         writeNanos = net.between(1 * ModelNetwork.MILLIS, 30 * ModelNetwork.MILLIS);
         readNanos = net.between(500 * ModelNetwork.MICROS, (net.chance(50) ? 2 : 20) * ModelNetwork.MILLIS);
-        for (int number = 1; number <= trouble.servers(); number++) {
-            servers.add(new ModelServer(number, this, trouble.servers(), mutants.get()));
+        for (int number = 1; number <= faultProfile.servers(); number++) {
+            servers.add(new ModelServer(number, this, faultProfile.servers(), mutants.get()));
         }
-        ModelRaft.Entry first = ModelRaft.first(new ModelConfiguration(((1 << trouble.voters()) - 1) << 1, 0));
-        servers.subList(0, trouble.voters()).forEach(server -> server.raft().create(first));
+        ModelRaft.Entry first = ModelRaft.first(new ModelConfiguration(((1 << faultProfile.voters()) - 1) << 1, 0));
+        servers.subList(0, faultProfile.voters())
+                .forEach(server -> server.raft().create(first));
         servers.forEach(ModelServer::openNow);
     }
 
@@ -81,7 +82,7 @@ final class ModelCluster {
     }
 
     Changes changes() {
-        return trouble.changes();
+        return faultProfile.changes();
     }
 
     ModelServer server(int number) {
@@ -92,7 +93,7 @@ final class ModelCluster {
         servers.forEach(server -> every(3 * ModelNetwork.MILLIS, 5 * ModelNetwork.MILLIS, server::tick));
         every(200 * ModelNetwork.MICROS, writeNanos, this::write);
         every(100 * ModelNetwork.MICROS, readNanos, this::read);
-        every(2 * ModelNetwork.MILLIS, trouble.calmNanos(), this::disturb);
+        every(2 * ModelNetwork.MILLIS, faultProfile.calmNanos(), this::disturb);
         while (true) {
             ModelServer first = servers.get(0);
             for (ModelServer server : servers) {
@@ -121,7 +122,7 @@ final class ModelCluster {
         return servers.get(net.random.nextInt(servers.size()));
     }
 
-    /** Somebody who believes to lead, if there is one; when several do, any of them. */
+    /** A server that considers itself leader, if any; a random one if there are several. */
     private ModelServer anyLeader() {
         List<ModelServer> leaders =
                 servers.stream().filter(server -> server.raft().leads()).toList();
@@ -171,7 +172,7 @@ final class ModelCluster {
     }
 
     private void disturb() {
-        int[] weights = trouble.weights();
+        int[] weights = faultProfile.weights();
         int sum = IntStream.of(weights).sum();
         int drawn = net.random.nextInt(sum + 1);
         for (int fault = 0; fault < weights.length; fault++) {
@@ -217,8 +218,8 @@ final class ModelCluster {
     }
 
     /**
-     * What is feared most: Raft is cut between two sides, one of which probably has a leader, and the others elect another one.
-     * Readers may be silent meanwhile, since the first answer with a higher term would warn their leader.
+     * The most dangerous fault: Raft is cut between two sides, one of which probably has a leader, and the others elect
+     * another one. Readers may pause meanwhile, since the first answer with a higher term would warn their leader.
      */
     private void depose(int side) {
         partition(Link.RAFT, side, net.between(20 * ModelNetwork.MILLIS, 250 * ModelNetwork.MILLIS));
@@ -263,14 +264,14 @@ final class ModelCluster {
 
     /** A server has voted: would it still know if it started again? */
     void voted(ModelServer server) {
-        if (net.chance(trouble.restartAfterVotePercent())) {
+        if (net.chance(faultProfile.restartAfterVotePercent())) {
             net.after(net.between(2 * ModelNetwork.MILLIS, 25 * ModelNetwork.MILLIS), server::reopenReplica);
         }
     }
 
-    /** The voters are about to change: a good moment for trouble. */
+    /** The voters are about to change: a good moment for a fault. */
     void votersChange() {
-        if (net.chance(trouble.deposeAtChangePercent())) {
+        if (net.chance(faultProfile.deposeAtChangePercent())) {
             depose(anySide());
         }
     }

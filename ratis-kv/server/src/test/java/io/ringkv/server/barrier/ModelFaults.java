@@ -4,8 +4,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * What a run of the model is troubled by. Most stale reads need a few events in a certain order, which are rare when everything
- * happens at once; so most runs have few kinds of trouble.
+ * The faults of one model run. Most stale reads need a few events in a certain order, which are rare when everything
+ * happens at once; so most runs have few kinds of fault.
  *
  * @param voters at first
  * @param servers voters and others
@@ -25,7 +25,7 @@ record ModelFaults(
         int deposeAtChangePercent) {
     private static final int[] VOTERS = {1, 2, 3, 3, 3, 4, 5, 5};
 
-    /** One of the kinds of trouble, in turn. */
+    /** Picks the fault profiles in turn. */
     static ModelFaults of(long seed, Random random) {
         long calmNanos = (20 + random.nextInt(80)) * ModelNetwork.MILLIS;
         int voters = VOTERS[random.nextInt(VOTERS.length)];

@@ -144,7 +144,7 @@ final class ModelServer {
 
     // Reads
 
-    /** A read arrives, if there is somebody to take it. */
+    /** A read arrives, if the process is running. */
     void read(ReadBarrier.Waiter waiter) {
         ModelReplica present = replica;
         if (alive && !paused && present != null) {

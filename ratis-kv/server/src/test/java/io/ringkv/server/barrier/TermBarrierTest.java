@@ -239,12 +239,12 @@ class TermBarrierTest {
         LedReplica reopened = new LedReplica(1);
         reopened.appliedIndex = 4;
         ReadProbe old = fixture.arrive(replica);
-        ReadProbe young = fixture.arrive(reopened);
+        ReadProbe newer = fixture.arrive(reopened);
         fixture.loop.run();
         fixture.confirm(peers.takeOne());
         old.assertServed();
-        young.assertWaiting();
+        newer.assertWaiting();
         reopened.applyTo(10);
-        young.assertServed();
+        newer.assertServed();
     }
 }

@@ -34,49 +34,49 @@ class LingerPolicyTest {
     })
     void waitsForAsManyAsAreExpected(
             int completed, int waitingThen, int waiting, long bytes, long laterNanos, long expectedDelay) {
-        LingerPolicy gathering = LingerPolicy.afterEntry(completed, waitingThen, 1_000, LIMITS, START);
+        LingerPolicy policy = LingerPolicy.afterEntry(completed, waitingThen, 1_000, LIMITS, START);
 
-        assertThat(gathering.delayNanos(waiting, bytes, LIMITS, START + laterNanos))
+        assertThat(policy.delayNanos(waiting, bytes, LIMITS, START + laterNanos))
                 .isEqualTo(expectedDelay);
     }
 
     @Test
     void proposesTheFirstOperationAtOnceWhenNothingIsKnown() {
-        LingerPolicy gathering = LingerPolicy.eager(START);
+        LingerPolicy policy = LingerPolicy.eager(START);
 
-        assertThat(gathering.delayNanos(1, 1, LIMITS, START)).isEqualTo(LingerPolicy.NOW);
+        assertThat(policy.delayNanos(1, 1, LIMITS, START)).isEqualTo(LingerPolicy.NOW);
     }
 
     @Test
     void neverWaitsWithALingerOfZero() {
         BatchLimits limits = new BatchLimits(256, 1000, 0, 4096, 1 << 20, 1 << 20);
 
-        LingerPolicy gathering = LingerPolicy.afterEntry(64, 64, 1_000, limits, START);
+        LingerPolicy policy = LingerPolicy.afterEntry(64, 64, 1_000, limits, START);
 
-        assertThat(gathering.delayNanos(1, 1, limits, START)).isEqualTo(LingerPolicy.NOW);
+        assertThat(policy.delayNanos(1, 1, limits, START)).isEqualTo(LingerPolicy.NOW);
     }
 
     @Test
     void neverWaitsLongerThanTheLastEntryTook() {
-        LingerPolicy gathering = LingerPolicy.afterEntry(40, 24, 150, LIMITS, START);
+        LingerPolicy policy = LingerPolicy.afterEntry(40, 24, 150, LIMITS, START);
 
-        assertThat(gathering.delayNanos(63, 100, LIMITS, START + 20)).isEqualTo(130);
-        assertThat(gathering.delayNanos(63, 100, LIMITS, LATER)).isEqualTo(LingerPolicy.NOW);
+        assertThat(policy.delayNanos(63, 100, LIMITS, START + 20)).isEqualTo(130);
+        assertThat(policy.delayNanos(63, 100, LIMITS, LATER)).isEqualTo(LingerPolicy.NOW);
     }
 
     @Test
     void waitsNotAtAllWhenTheClockRanBackwards() {
-        LingerPolicy gathering = LingerPolicy.afterEntry(40, 24, -5, LIMITS, START);
+        LingerPolicy policy = LingerPolicy.afterEntry(40, 24, -5, LIMITS, START);
 
-        assertThat(gathering.delayNanos(63, 100, LIMITS, START)).isEqualTo(LingerPolicy.NOW);
+        assertThat(policy.delayNanos(63, 100, LIMITS, START)).isEqualTo(LingerPolicy.NOW);
     }
 
     @Test
     void doesNotWaitForOperationsThatWouldNotFit() {
         BatchLimits limits = new BatchLimits(16, 1000, 400, 4096, 1 << 20, 1 << 20);
 
-        LingerPolicy gathering = LingerPolicy.afterEntry(16, 100, 1_000, limits, START);
+        LingerPolicy policy = LingerPolicy.afterEntry(16, 100, 1_000, limits, START);
 
-        assertThat(gathering.delayNanos(16, 1, limits, START)).isEqualTo(LingerPolicy.NOW);
+        assertThat(policy.delayNanos(16, 1, limits, START)).isEqualTo(LingerPolicy.NOW);
     }
 }

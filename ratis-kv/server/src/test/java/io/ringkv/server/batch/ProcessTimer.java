@@ -9,7 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one timer of a server: lingers and periodic tasks, on one thread. Tasks must be short. Thread-safe.
+ * A real timer for tests: runs delayed and periodic tasks on one thread. Tasks must be short. Thread-safe.
  *
  * <p>A task that throws is logged, and a periodic one goes on.
  */

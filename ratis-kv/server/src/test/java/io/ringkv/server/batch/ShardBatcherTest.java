@@ -52,7 +52,7 @@ class ShardBatcherTest {
     }
 
     @Test
-    void gathersWhatArrivesWhileAnEntryIsInFlight() throws Exception {
+    void batchesWhatArrivesWhileAnEntryIsInFlight() throws Exception {
         offer(1);
         List<RecordedWrite> gathered = List.of(offer(2), offer(3), offer(4));
 
@@ -81,7 +81,7 @@ class ShardBatcherTest {
     }
 
     @Test
-    void ignoresATimerOfAnEarlierGathering() {
+    void ignoresATimerOfAnEarlierBatch() {
         offer(1);
         offer(2);
         applyNext();
@@ -139,7 +139,7 @@ class ShardBatcherTest {
     }
 
     @Test
-    void givesAJoinedWriteTheLongerBudget() {
+    void givesAJoinedWriteTheLaterDeadline() {
         offer(1);
         RecordedWrite hasty = new RecordedWrite("a", RecordedWrite.put(SESSION, 2, 10), in(10), target);
         RecordedWrite patient = new RecordedWrite("a", RecordedWrite.put(SESSION, 2, 10), in(1000), target);
@@ -195,7 +195,7 @@ class ShardBatcherTest {
     }
 
     @Test
-    void dropsWritesWhoseBudgetEndsBeforeTheyAreProposed() {
+    void dropsWritesWhoseDeadlinePassesBeforeTheyAreProposed() {
         offer(1);
         RecordedWrite late = new RecordedWrite("a", RecordedWrite.put(SESSION, 2, 10), in(5), target);
         batcher.offer(late);
@@ -223,7 +223,7 @@ class ShardBatcherTest {
     }
 
     @Test
-    void answersInDoubtWhenTheFateOfTheEntryIsUnknown() {
+    void answersInDoubtWhenTheOutcomeOfTheEntryIsUnknown() {
         RecordedWrite write = offer(1);
 
         fail(new SubmitException(ErrorCode.NOT_LEADER, false, FakeReplica.OTHER, "stepped down"));

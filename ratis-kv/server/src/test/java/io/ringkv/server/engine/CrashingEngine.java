@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies a random log for ever, taking snapshots, closing and opening again, until it is killed. Each time it has opened an
- * engine it compares the state with the pure state machine and says where the state came from.
+ * Applies a random log in an endless loop, taking snapshots, closing and opening again, until it is killed. Each time
+ * it has opened an engine it compares the state with the pure state machine and says where the state came from.
  */
 final class CrashingEngine {
 
@@ -43,7 +43,7 @@ final class CrashingEngine {
                 "boot"));
     }
 
-    /** Arguments: directory, seed of the log, seed of this life. */
+    /** Arguments: directory, seed of the log, seed of this run. */
     public static void main(String[] arguments) throws Exception {
         PrintStream out = new PrintStream(new java.io.FileOutputStream(java.io.FileDescriptor.out), true);
         CrashingEngine life = new CrashingEngine(
@@ -53,7 +53,7 @@ final class CrashingEngine {
         }
     }
 
-    /** Opens, checks, applies for a while, closes in good order. */
+    /** Opens, checks, applies for a while, closes cleanly. */
     void liveOnce() throws Exception {
         ShardEngine engine = open();
         long end = engine.applied().index() + 50 + random.nextInt(200);

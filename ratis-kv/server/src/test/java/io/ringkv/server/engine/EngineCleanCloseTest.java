@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Invariant: an engine opens with the state it was closed with, or empty. Feared: anything in between. */
+/** Invariant: an engine opens with the state it was closed with, or empty. Guards against: anything in between. */
 class EngineCleanCloseTest {
 
     private static final EngineSettings SETTINGS = new EngineSettings(Long.MAX_VALUE, 10, 5_000);
@@ -60,7 +60,7 @@ class EngineCleanCloseTest {
     }
 
     @Test
-    void positionThatTheLogDoesNotKnowIsNotBelieved() throws Exception {
+    void positionThatTheLogDoesNotKnowIsNotTrusted() throws Exception {
         fixture.engine.close();
         assertOpensEmpty(position -> false);
         assertThat(fixture.engines.closedAt(fixture.store)).as("thrown away").isEqualTo(Position.NONE);
@@ -132,7 +132,7 @@ class EngineCleanCloseTest {
     }
 
     @Test
-    void damagedMarkerIsNotBelieved() throws Exception {
+    void damagedMarkerIsNotTrusted() throws Exception {
         fixture.engine.close();
         byte[] bytes = Files.readAllBytes(marker());
         for (long seed = 0; seed < 100; seed++) {
@@ -188,7 +188,7 @@ class EngineCleanCloseTest {
     }
 
     @Test
-    void openingRemovesWhatEarlierLivesLeft() throws Exception {
+    void openingRemovesLeftoversOfEarlierRuns() throws Exception {
         fixture.engine.close();
         Files.writeString(fixture.store.resolve("store-77"), "left by a crash");
         Files.writeString(fixture.store.resolve("clean.new"), "half a marker");

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An engine in another process is killed at random moments: while it applies, drains, writes or loads a snapshot, closes or
- * opens. Feared: that a later open shows a state that never was.
+ * An engine in another process is killed at random moments: while it applies, drains, writes or loads a snapshot,
+ * closes or opens. Guards against: that a later open shows a state that never was.
  */
 class EngineCrashIT {
 
@@ -29,10 +29,10 @@ class EngineCrashIT {
     @Test
     void killedEngineNeverShowsATornState() throws Exception {
         List<String> sources = new ArrayList<>();
-        for (int life = 0; life < LIVES; life++) {
-            sources.addAll(liveAndDie(life));
+        for (int run = 0; run < LIVES; run++) {
+            sources.addAll(liveAndDie(run));
         }
-        // The last look is this process's own.
+        // The last check runs in this process.
         ByteArrayOutputStream said = new ByteArrayOutputStream();
         CrashingEngine survivor =
                 new CrashingEngine(directory, LOG_SEED, LIVES, new PrintStream(said, true, StandardCharsets.UTF_8));
@@ -46,9 +46,9 @@ class EngineCrashIT {
         assertThat(sources).anyMatch(line -> line.startsWith("opened snapshot"));
     }
 
-    /** Runs a life in a process of its own, kills it, and returns what it said. */
-    private List<String> liveAndDie(int life) throws Exception {
-        Path said = directory.resolve("said-" + life);
+    /** Runs the engine in a process of its own, kills it, and returns its output. */
+    private List<String> liveAndDie(int run) throws Exception {
+        Path said = directory.resolve("said-" + run);
         Process process = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
@@ -58,22 +58,22 @@ class EngineCrashIT {
                         CrashingEngine.class.getName(),
                         directory.toString(),
                         Long.toString(LOG_SEED),
-                        Long.toString(life))
+                        Long.toString(run))
                 .redirectErrorStream(true)
                 .redirectOutput(said.toFile())
                 .start();
         try {
             awaitOpened(process, said);
-            boolean ended = process.waitFor(new Random(life).nextInt(700), TimeUnit.MILLISECONDS);
+            boolean ended = process.waitFor(new Random(run).nextInt(700), TimeUnit.MILLISECONDS);
             assertThat(ended)
-                    .as("life %d ended by itself: %s", life, Files.readString(said))
+                    .as("run %d ended by itself: %s", run, Files.readString(said))
                     .isFalse();
         } finally {
             process.destroyForcibly();
             process.waitFor(30, TimeUnit.SECONDS);
         }
         List<String> lines = Files.readAllLines(said);
-        assertThat(lines).as("life %d", life).noneMatch(line -> line.contains("Error") || line.contains("Exception"));
+        assertThat(lines).as("life %d", run).noneMatch(line -> line.contains("Error") || line.contains("Exception"));
         return lines;
     }
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class EngineSettingsTest {
-    /** The fear: what is written during a snapshot fills the heap of a small server. */
+    /** Guards against: what is written during a snapshot fills the heap of a small server. */
     @ParameterizedTest
     @CsvSource({"96, 12", "512, 64", "4096, 64"})
     void writesDuringASnapshotTakeAnEighthOfTheHeapAtMost(long heapMebibytes, long overlayMebibytes) {

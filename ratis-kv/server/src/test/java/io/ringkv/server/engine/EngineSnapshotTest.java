@@ -86,9 +86,12 @@ class EngineSnapshotTest {
         loaded.close();
     }
 
-    /** Feared: where data comes and goes, scans walk over ever more that is gone, and the file grows without end. */
+    /**
+     * Guards against: where data comes and goes, scans walk over ever more that is gone, and the file grows without
+     * end.
+     */
     @Test
-    void exchangesAStoreThatIsWornOutWhileItIsInUse() throws Exception {
+    void rebuildsAFragmentedStoreOnline() throws Exception {
         try (EngineFixture fixture = fixture("Worn", 3, SETTINGS)) {
             fixture.applyUpTo(200);
             List<Path> before = storesIn(fixture);
@@ -103,7 +106,10 @@ class EngineSnapshotTest {
         }
     }
 
-    /** The fear: a whole copy of the state stays on the disk, each time a snapshot is received while one was just written. */
+    /**
+     * Guards against: a whole copy of the state stays on the disk, each time a snapshot is received while one was just
+     * written.
+     */
     @Test
     void leavesNoSnapshotThatNobodyAskedFor() throws Exception {
         try (EngineFixture source = fixture("Memory", 3, SETTINGS);
@@ -174,9 +180,9 @@ class EngineSnapshotTest {
         }
     }
 
-    /** The fear: how much was removed is forgotten with the restart, and scans walk over it for ever. */
+    /** Guards against: how much was removed is forgotten with the restart, and scans walk over it indefinitely. */
     @Test
-    void doesNotKeepAWornOutStoreWhenItIsClosed() throws Exception {
+    void doesNotKeepAFragmentedStoreWhenItIsClosed() throws Exception {
         try (EngineFixture fixture = fixture("Worn", 3, SETTINGS)) {
             fixture.applyUpTo(50);
             fixture.engine.close();
@@ -219,7 +225,7 @@ class EngineSnapshotTest {
         }
     }
 
-    /** The fear: a replica is closed only when its large snapshot is written. */
+    /** Guards against: a replica is closed only when its large snapshot is written. */
     @Test
     void applyingWaitsNoLongerOnceTheSnapshotIsGivenUp() throws Exception {
         try (EngineFixture fixture = fixture("MapDb", 8, NO_ROOM)) {
@@ -265,7 +271,7 @@ class EngineSnapshotTest {
             fixture.engine.pollSnapshot(blocked);
             fixture.applyUpTo(80);
             fixture.held.runAll();
-            // Whoever asks must know, or it is written again at once, and again.
+            // The caller must be told, or the snapshot would be retried immediately and endlessly.
             assertThatThrownBy(() -> fixture.engine.pollSnapshot(blocked)).isInstanceOf(IOException.class);
             assertThat(fixture.engine.failure()).isNull();
             assertThat(fixture.held.isIdle()).as("nothing is begun with it").isTrue();

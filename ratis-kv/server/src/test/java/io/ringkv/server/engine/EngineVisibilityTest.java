@@ -27,8 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Readers race with one writer whose every entry sets ten keys to the same number, spread over several operations, while
- * snapshots are taken, drained and loaded. Feared: a read that sees half an entry, or an older one than a read before.
+ * Readers race with one writer whose every entry sets ten keys to the same number, spread over several operations,
+ * while snapshots are taken, drained and loaded. Guards against: a read that sees half an entry, or an older one than a
+ * read before.
  */
 class EngineVisibilityTest {
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/** Stores that say of themselves that scans walk over much that is gone. */
+/** Stores that claim to hold the remains of many deleted keys. */
 record FragmentedStores(StoreProvider real) implements StoreProvider {
     @Override
     public boolean keepsContents() {
@@ -15,20 +15,20 @@ record FragmentedStores(StoreProvider real) implements StoreProvider {
 
     @Override
     public ShardStore create(Path file) throws IOException {
-        return new WornStore(real.create(file));
+        return new FragmentedStore(real.create(file));
     }
 
     @Override
     public ShardStore open(Path file) throws IOException {
-        return new WornStore(real.open(file));
+        return new FragmentedStore(real.open(file));
     }
 
     @Override
     public Loader load(Path file) throws IOException {
-        return new WornLoader(real.load(file));
+        return new FragmentedLoader(real.load(file));
     }
 
-    private record WornLoader(Loader real) implements Loader {
+    private record FragmentedLoader(Loader real) implements Loader {
         @Override
         public void add(byte[] key, byte[] record) {
             real.add(key, record);
@@ -36,7 +36,7 @@ record FragmentedStores(StoreProvider real) implements StoreProvider {
 
         @Override
         public ShardStore finish() {
-            return new WornStore(real.finish());
+            return new FragmentedStore(real.finish());
         }
 
         @Override
@@ -45,7 +45,7 @@ record FragmentedStores(StoreProvider real) implements StoreProvider {
         }
     }
 
-    private record WornStore(ShardStore real) implements ShardStore {
+    private record FragmentedStore(ShardStore real) implements ShardStore {
         @Override
         public long removed() {
             return Long.MAX_VALUE;

@@ -109,7 +109,7 @@ abstract class ReplicaEngineContract {
         }
     }
 
-    /** The fear: a page of a thousand keys reads a gigabyte of values that nobody asked for. */
+    /** Guards against: a page of a thousand keys reads a gigabyte of values that nobody asked for. */
     @Test
     void pageOfKeysEndsWhenMuchWasReadForIt() throws Exception {
         try (EngineFixture fixture = fixture(1, 10)) {
@@ -196,7 +196,7 @@ abstract class ReplicaEngineContract {
     }
 
     @Test
-    void idleSessionsAreToldInOrder() throws Exception {
+    void idleSessionsAreListedInOrder() throws Exception {
         try (EngineFixture fixture = fixture(1, 10)) {
             fixture.applyUpTo(30);
             assertThat(fixture.engine.idleSessions(0, 10)).isEmpty();

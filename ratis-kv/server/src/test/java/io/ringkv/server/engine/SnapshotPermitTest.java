@@ -37,7 +37,7 @@ class SnapshotPermitTest {
     }
 
     @Test
-    void letsAStoreBeMadeAnewOnlyWhereThereIsMuchRoom() {
+    void allowsAStoreRebuildOnlyWithEnoughFreeSpace() {
         disk.use(50);
 
         assertThat(permit.allowsRebuild(100)).isTrue();

@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Feared: memory unmapped under a reader, which kills the process. */
+/** Guards against: memory unmapped under a reader, which kills the process. */
 class StoreHandleTest {
 
     private static final byte[] KEY = {1};
@@ -36,7 +36,7 @@ class StoreHandleTest {
         assertThat(store.get(KEY)).as("discarded").isNull();
     }
 
-    /** The fear: a queue leaves an ever longer trail of nothing behind, which every scan walks over. */
+    /** Guards against: a queue workload leaves more and more empty nodes behind, which every scan must skip. */
     @Test
     void knowsWhenAStoreIsMostlyWhatWasDeletedFromIt() {
         assertThat(StoreHandle.isMostlyEmpty(100L << 20, 10L << 20)).isFalse();

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica whose log is in the test's hands: entries that were submitted wait in {@link #submitted} until the test decides
+ * A replica whose log the test controls: entries that were submitted wait in {@link #submitted} until the test decides
  * them, unless {@link #applyAtOnce}. Thread-safe.
  */
 public final class FakeReplica implements ShardReplica {
@@ -53,7 +53,7 @@ public final class FakeReplica implements ShardReplica {
         return new ShardMeta(new ShardId(number), group, incarnation, range, 1, 1, 0, 0, 0, 1, false, 0);
     }
 
-    /** Closes the replica and opens it anew: it has not applied anything again yet. */
+    /** Closes the replica and reopens it: it has not applied anything again yet. */
     public void reopen(TokenRange range) {
         FakeShard before = state;
         state = new FakeShard(meta(shard.value(), range));

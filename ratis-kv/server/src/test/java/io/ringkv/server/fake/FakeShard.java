@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one shard in a sorted map: knows PUT and DELETE, answers everything else with OK, and never refuses. Enough
- * to tell whether the door brings the right operations in the right order. Thread-safe.
+ * The state of one shard in a sorted map: knows PUT and DELETE, answers everything else with OK, and never refuses.
+ * Enough to tell whether the frontend brings the right operations in the right order. Thread-safe.
  */
 public final class FakeShard implements ShardReader {
     private record Waiter(long index, Runnable action, Runnable closed) {}
@@ -88,7 +88,7 @@ public final class FakeShard implements ShardReader {
             setRevision(revision);
             return new OperationOutcome(ErrorCode.OK, revision, 1, 0, null, operation.session(), false);
         } catch (Exception e) {
-            throw new AssertionError("The door let a malformed body into the log.", e);
+            throw new AssertionError("The frontend let a malformed body into the log.", e);
         }
     }
 

@@ -1,4 +1,4 @@
-/** Hand-written stand-ins for what surrounds the door, under the control of a test. */
+/** Fakes for the frontend's dependencies, controlled by the test. */
 @NullMarked
 package io.ringkv.server.fake;
 

@@ -18,7 +18,10 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The fear: beginnings of messages to the lesser services fill the memory, which those of reads and writes may not. */
+/**
+ * Guards against: beginnings of messages to the lesser services fill the memory, which those of reads and writes may
+ * not.
+ */
 class ArrivalLimitTest {
 
     @Test

@@ -26,18 +26,19 @@ class FrontendBoundsTest {
 
     @Test
     void readsNoMoreForAClientThatDoesNotTakeItsResults() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            door.replica.state().store(new byte[] {'k'}, new byte[VALUE_BYTES]);
-            TestStream slow = TestStream.slowReader(KvGrpc.newStub(door.channel()));
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[VALUE_BYTES]);
+            TestStream slow = TestStream.slowReader(KvGrpc.newStub(frontend.channel()));
             slow.send(ClientFrame.newBuilder().setHello(FrontendHarness.hello()).build());
             slow.awaitWelcome();
             int reads = 500;
             for (int i = 1; i <= reads; i++) {
                 slow.send(get(i));
             }
-            TestStream other = door.stream();
+            TestStream other = frontend.stream();
 
-            Await.until("some reads are carried out", () -> door.replica.state().gets() >= 4);
+            Await.until(
+                    "some reads are carried out", () -> frontend.replica.state().gets() >= 4);
             for (int i = 1; i <= 50; i++) {
                 other.send(get(i));
                 assertThat(other.awaitReply().getCode()).isZero();
@@ -45,7 +46,7 @@ class FrontendBoundsTest {
 
             // What is made and not sent, and what the transport took: a window of 1 MiB and a frame or two.
             int forOthers = 50;
-            long madeBytes = (long) (door.replica.state().gets() - forOthers) * VALUE_BYTES;
+            long madeBytes = (long) (frontend.replica.state().gets() - forOthers) * VALUE_BYTES;
             assertThat(madeBytes).isLessThan(FrontendHarness.SETTINGS.streamResultBytes() + (3L << 20));
             slow.request(Integer.MAX_VALUE);
             assertThat(slow.awaitReplies(reads)).extracting(Reply::getId).doesNotHaveDuplicates();
@@ -54,36 +55,37 @@ class FrontendBoundsTest {
 
     @Test
     void readsNoFurtherFrameBeyondTheCredit() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            FakeReplica healthy = door.host.add(new FakeReplica(2, TokenRange.fullCircle()));
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            FakeReplica healthy = frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
             healthy.applyAtOnce();
-            TestStream greedy = door.stream();
+            TestStream greedy = frontend.stream();
             int writes = 100;
             for (int i = 1; i <= writes; i++) {
                 greedy.send(put(1, i, 60_000));
             }
-            TestStream other = door.stream();
+            TestStream other = frontend.stream();
             for (int i = 1; i <= 50; i++) {
                 other.send(put(2, i, 10));
                 assertThat(other.awaitReply().getCode()).isZero();
             }
 
-            Await.until("the credit is used", () -> door.requestBytes() > FrontendHarness.SETTINGS.streamCreditBytes());
-            assertThat(door.requestBytes()).isLessThan(FrontendHarness.SETTINGS.streamCreditBytes() + 70_000);
+            Await.until(
+                    "the credit is used", () -> frontend.requestBytes() > FrontendHarness.SETTINGS.streamCreditBytes());
+            assertThat(frontend.requestBytes()).isLessThan(FrontendHarness.SETTINGS.streamCreditBytes() + 70_000);
 
             List<Reply> replies = new ArrayList<>();
             while (replies.size() < writes) {
-                Await.until("an entry", () -> door.replica.undecided() > 0 || greedy.waitingReplies() > 0);
-                if (door.replica.undecided() > 0) {
-                    door.replica.applyNext();
+                Await.until("an entry", () -> frontend.replica.undecided() > 0 || greedy.waitingReplies() > 0);
+                if (frontend.replica.undecided() > 0) {
+                    frontend.replica.applyNext();
                 }
                 while (greedy.waitingReplies() > 0) {
                     replies.add(greedy.awaitReply());
                 }
             }
             assertThat(replies).allMatch(reply -> reply.getCode() == 0);
-            assertThat(door.replica.state().appliedSequences()).isSorted().hasSize(writes);
-            Await.until("all memory is given back", () -> door.requestBytes() == 0);
+            assertThat(frontend.replica.state().appliedSequences()).isSorted().hasSize(writes);
+            Await.until("all memory is given back", () -> frontend.requestBytes() == 0);
         }
     }
 
@@ -101,11 +103,11 @@ class FrontendBoundsTest {
                 s.sweepMillis(),
                 s.replicaWaitMillis(),
                 s.leaderlessMillis());
-        try (FrontendHarness door = new FrontendHarness(small)) {
-            TestStream first = door.stream();
+        try (FrontendHarness frontend = new FrontendHarness(small)) {
+            TestStream first = frontend.stream();
             first.send(put(1, 1, 70_000));
-            Await.until("the first entry", () -> door.replica.undecided() == 1);
-            TestStream stream = door.stream();
+            Await.until("the first entry", () -> frontend.replica.undecided() == 1);
+            TestStream stream = frontend.stream();
             stream.send(put(1, 2, 70_000));
 
             Reply refused = stream.awaitReply();
@@ -114,44 +116,44 @@ class FrontendBoundsTest {
             assertThat(refused.getRetryAfterMillis()).isEqualTo(s.retryAfterMillis());
             assertThat(refused.getNotProposed()).isTrue();
 
-            Await.until("the entry", () -> door.replica.undecided() == 1);
-            door.replica.applyNext();
+            Await.until("the entry", () -> frontend.replica.undecided() == 1);
+            frontend.replica.applyNext();
             first.awaitReply();
             stream.send(put(1, 3, 70_000));
-            Await.until("the memory is free again", () -> door.replica.undecided() == 1);
+            Await.until("the memory is free again", () -> frontend.replica.undecided() == 1);
         }
     }
 
     @Test
     void givesBackTheMemoryOfStreamsThatWentAway() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            TestStream stream = door.stream();
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            TestStream stream = frontend.stream();
             stream.send(put(1, 1, 1_000), put(1, 2, 1_000));
-            door.barrier.hold();
+            frontend.barrier.hold();
             stream.send(get(3));
-            Await.until("all arrived", () -> door.replica.undecided() == 1 && door.barrier.held() == 1);
+            Await.until("all arrived", () -> frontend.replica.undecided() == 1 && frontend.barrier.held() == 1);
 
             stream.cancel();
-            Await.until("the stream is gone", () -> door.service.openStreams() == 0);
-            door.barrier.serveHeld();
-            door.replica.applyNext();
-            Await.until("the second entry", () -> door.replica.undecided() == 1);
-            door.replica.applyNext();
+            Await.until("the stream is gone", () -> frontend.service.openStreams() == 0);
+            frontend.barrier.serveHeld();
+            frontend.replica.applyNext();
+            Await.until("the second entry", () -> frontend.replica.undecided() == 1);
+            frontend.replica.applyNext();
 
-            Await.until("all memory is given back", () -> door.requestBytes() == 0);
-            assertThat(door.replica.state().gets()).as("reads for nobody").isZero();
+            Await.until("all memory is given back", () -> frontend.requestBytes() == 0);
+            assertThat(frontend.replica.state().gets()).as("reads for nobody").isZero();
         }
     }
 
     @Test
     void aScanOfOneEntryHoldsUpNoOtherRequest() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            door.host.add(new FakeReplica(2, TokenRange.fullCircle()));
-            TestStream stream = door.stream();
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
+            TestStream stream = frontend.stream();
             ScanOp scan = ScanOp.newBuilder().setLimit(1).build();
 
-            // Whoever reads shard 1 waits for its lock.
-            synchronized (door.replica.state()) {
+            // Readers of shard 1 block on its lock.
+            synchronized (frontend.replica.state()) {
                 stream.send(request(1, OperationType.OPERATION_TYPE_SCAN, scan).build());
                 stream.send(get(2).toBuilder().setShard(2).build());
                 assertThat(stream.awaitReply().getId()).isEqualTo(2);
@@ -160,17 +162,20 @@ class FrontendBoundsTest {
         }
     }
 
-    /** The fear: followers ask how new the leader's state is, and each time it walks over millions of deleted keys. */
+    /**
+     * Guards against: followers ask how new the leader's state is, and each time it walks over millions of deleted
+     * keys.
+     */
     @Test
     void aScanOfNothingWaitsForNoOther() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            door.host.add(new FakeReplica(2, TokenRange.fullCircle()));
-            TestStream stream = door.stream();
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
+            TestStream stream = frontend.stream();
             ByteString key = ByteString.copyFromUtf8("a");
             ScanOp nothing = ScanOp.newBuilder().setStart(key).setEnd(key).build();
 
-            // Whoever reads shard 1 waits for its lock, on the only thread for scans.
-            synchronized (door.replica.state()) {
+            // Readers of shard 1 block on its lock, on the only scan thread.
+            synchronized (frontend.replica.state()) {
                 stream.send(scan(1, 1));
                 stream.send(request(2, OperationType.OPERATION_TYPE_SCAN, nothing)
                         .setShard(2)
@@ -181,13 +186,16 @@ class FrontendBoundsTest {
         }
     }
 
-    /** The fear: pages that nobody waits for any more are read one after the other, and those that count come too late. */
+    /**
+     * Guards against: pages that nobody waits for any more are read one after the other, and those that count come too
+     * late.
+     */
     @Test
     void aScanThatWaitedTooLongIsNotCarriedOut() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            door.host.add(new FakeReplica(2, TokenRange.fullCircle()));
-            TestStream stream = door.stream();
-            synchronized (door.replica.state()) {
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
+            TestStream stream = frontend.stream();
+            synchronized (frontend.replica.state()) {
                 stream.send(scan(1, 1));
                 stream.send(scan(2, 2).toBuilder().setBudgetMillis(50).build());
                 stream.send(get(3).toBuilder().setShard(2).build());

@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A full disk must stop what needs space, and only that: whoever wants to delete must be able to. */
+/** A full disk must stop only the writes that need space: deletes must still work. */
 class FrontendDiskFullTest {
     private static final ByteString KEY = ByteString.copyFromUtf8("k");
     private static final PutOp PUT =
@@ -46,11 +46,11 @@ class FrontendDiskFullTest {
             .build();
 
     @AutoClose
-    private final FrontendHarness door = new FrontendHarness();
+    private final FrontendHarness frontend = new FrontendHarness();
 
     @BeforeEach
     void applyAtOnce() {
-        door.replica.applyAtOnce();
+        frontend.replica.applyAtOnce();
     }
 
     static Stream<Arguments> growth() {
@@ -111,8 +111,8 @@ class FrontendDiskFullTest {
     }
 
     private void fill(int percent) {
-        door.space.use(percent);
-        door.disk.sample();
+        frontend.space.use(percent);
+        frontend.disk.sample();
     }
 
     private Reply ask(OperationType type, MessageLite body) {
@@ -120,7 +120,7 @@ class FrontendDiskFullTest {
         if (type == OperationType.OPERATION_TYPE_OPEN || type == OperationType.OPERATION_TYPE_GET) {
             request.clearSession().clearSequence();
         }
-        return door.execute(request.build());
+        return frontend.execute(request.build());
     }
 
     private static BatchOp batch(BatchItem.Builder... items) {

@@ -46,7 +46,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** A real listener and a real connection, with a fake shard 1 behind the door. */
+/** A real listener and a real connection, with a fake shard 1 behind the frontend. */
 public final class FrontendHarness implements AutoCloseable {
     static final ClusterId CLUSTER = new ClusterId(new UUID(1, 2));
     public static final ByteString CLIENT = ByteString.copyFromUtf8("client id 16 byt");
@@ -130,7 +130,7 @@ public final class FrontendHarness implements AutoCloseable {
         return server.getPort();
     }
 
-    /** A stream that has said hello and was let in. */
+    /** A stream that has said hello and was admitted. */
     TestStream stream() {
         TestStream stream = rawStream();
         stream.send(ClientFrame.newBuilder().setHello(hello()).build());

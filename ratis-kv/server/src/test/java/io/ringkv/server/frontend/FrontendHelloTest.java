@@ -15,14 +15,14 @@ import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Whom the door lets open a stream, and what it tells them. */
+/** Tests which clients the frontend admits to a stream, and what it replies. */
 class FrontendHelloTest {
     @AutoClose
-    private final FrontendHarness door = new FrontendHarness();
+    private final FrontendHarness frontend = new FrontendHarness();
 
     @Test
     void welcomesWithItsIdentityAndBounds() {
-        TestStream stream = door.rawStream();
+        TestStream stream = frontend.rawStream();
 
         stream.send(ClientFrame.newBuilder().setHello(FrontendHarness.hello()).build());
         Welcome welcome = stream.awaitWelcome();
@@ -48,7 +48,7 @@ class FrontendHelloTest {
 
     @Test
     void refusesClientsOfAnyClusterBeforeItBelongsToOne() {
-        door.cluster.set(null);
+        frontend.cluster.set(null);
 
         assertThat(refusedHello(FrontendHarness.hello()).getCode()).isEqualTo(ErrorCode.NOT_BOOTSTRAPPED.number());
     }
@@ -76,10 +76,10 @@ class FrontendHelloTest {
     @Test
     void refusesMoreStreamsThanAllowed() {
         for (int i = 0; i < FrontendHarness.SETTINGS.streamsMax(); i++) {
-            door.stream();
+            frontend.stream();
         }
 
-        Failure failure = door.rawStream().awaitFailure();
+        Failure failure = frontend.rawStream().awaitFailure();
 
         assertThat(failure.getCode()).isEqualTo(ErrorCode.TOO_MANY_CONNECTIONS.number());
         assertThat(failure.getMessage()).contains("the limit is 8");
@@ -87,7 +87,7 @@ class FrontendHelloTest {
     }
 
     private Failure refusedHello(Hello hello) {
-        TestStream stream = door.rawStream();
+        TestStream stream = frontend.rawStream();
         stream.send(ClientFrame.newBuilder().setHello(hello).build());
         Failure failure = stream.awaitFailure();
         assertThat(stream.awaitEnd().isOk()).isFalse();

@@ -37,53 +37,57 @@ import org.junit.jupiter.api.Test;
 
 class FrontendRefusalTest {
     @AutoClose
-    private final FrontendHarness door = new FrontendHarness();
+    private final FrontendHarness frontend = new FrontendHarness();
 
     @Test
     void refusesUnknownShardsWithTheRecordOfTheMap() {
-        door.shardMap.set(mapOfTwoShards());
+        frontend.shardMap.set(mapOfTwoShards());
 
-        Reply reply = door.execute(put().setShard(2).build());
+        Reply reply = frontend.execute(put().setShard(2).build());
 
         assertRefused(reply, ErrorCode.UNKNOWN_SHARD);
         assertThat(reply.getNewerRecord().getShard()).isEqualTo(2);
-        assertRefused(door.execute(put().setShard(77).build()), ErrorCode.UNKNOWN_SHARD);
+        assertRefused(frontend.execute(put().setShard(77).build()), ErrorCode.UNKNOWN_SHARD);
     }
 
     @Test
     void refusesAnotherIncarnation() {
-        Reply reply = door.execute(put().setIncarnation(9).build());
+        Reply reply = frontend.execute(put().setIncarnation(9).build());
 
         assertRefused(reply, ErrorCode.STALE_INCARNATION);
-        assertThat(reply.getMessage()).contains("incarnation 9").contains("here is 1");
+        assertThat(reply.getMessage()).contains("incarnation 9").contains("this server has incarnation 1");
     }
 
     @Test
     void refusesKeysOfOtherShardsWithTheRecordOfTheirShard() {
-        door.shardMap.set(mapOfTwoShards());
-        door.replica.state().setMeta(withRange(mapOfTwoShards().shards().get(0).range()));
+        frontend.shardMap.set(mapOfTwoShards());
+        frontend.replica
+                .state()
+                .setMeta(withRange(mapOfTwoShards().shards().get(0).range()));
         byte[] inside = keyInside(mapOfTwoShards().shards().get(0).range());
         byte[] outside = keyInside(mapOfTwoShards().shards().get(1).range());
 
-        Reply write = door.execute(put(outside).build());
-        Reply read = door.execute(get(outside).build());
+        Reply write = frontend.execute(put(outside).build());
+        Reply read = frontend.execute(get(outside).build());
 
         assertRefused(write, ErrorCode.NOT_RESPONSIBLE);
         assertRefused(read, ErrorCode.NOT_RESPONSIBLE);
         assertThat(write.getNewerRecord().getShard()).isEqualTo(2);
         assertThat(read.getNewerRecord().getShard()).isEqualTo(2);
-        assertThat(door.execute(get(inside).build()).getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
+        assertThat(frontend.execute(get(inside).build()).getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
     }
 
     @Test
     void anOldEpochAloneIsNoReasonToRefuse() {
-        door.shardMap.set(mapOfTwoShards());
-        door.replica.state().setMeta(withRange(mapOfTwoShards().shards().get(0).range()));
+        frontend.shardMap.set(mapOfTwoShards());
+        frontend.replica
+                .state()
+                .setMeta(withRange(mapOfTwoShards().shards().get(0).range()));
         byte[] inside = keyInside(mapOfTwoShards().shards().get(0).range());
         byte[] outside = keyInside(mapOfTwoShards().shards().get(1).range());
 
-        Reply kept = door.execute(get(inside).setRangeEpoch(0).build());
-        Reply movedAway = door.execute(get(outside).setRangeEpoch(0).build());
+        Reply kept = frontend.execute(get(inside).setRangeEpoch(0).build());
+        Reply movedAway = frontend.execute(get(outside).setRangeEpoch(0).build());
 
         assertThat(kept.getCode()).isEqualTo(ErrorCode.KEY_NOT_FOUND.number());
         assertRefused(movedAway, ErrorCode.NOT_RESPONSIBLE);
@@ -91,23 +95,25 @@ class FrontendRefusalTest {
 
     @Test
     void refusesABatchWhoseKeysLieOnSeveralShards() {
-        door.replica.state().setMeta(withRange(mapOfTwoShards().shards().get(0).range()));
+        frontend.replica
+                .state()
+                .setMeta(withRange(mapOfTwoShards().shards().get(0).range()));
         BatchOp batch = BatchOp.newBuilder()
                 .addItems(putItem(keyInside(mapOfTwoShards().shards().get(0).range())))
                 .addItems(putItem(keyInside(mapOfTwoShards().shards().get(1).range())))
                 .build();
 
         assertRefused(
-                door.execute(write(OperationType.OPERATION_TYPE_BATCH, batch.toBuilder())
+                frontend.execute(write(OperationType.OPERATION_TYPE_BATCH, batch.toBuilder())
                         .build()),
                 ErrorCode.BATCH_SPANS_SHARDS);
     }
 
     @Test
     void sendsWritesOfAFollowerToItsLeader() {
-        door.replica.loseLeadership(FakeReplica.OTHER);
+        frontend.replica.loseLeadership(FakeReplica.OTHER);
 
-        Reply reply = door.execute(put().build());
+        Reply reply = frontend.execute(put().build());
 
         assertRefused(reply, ErrorCode.NOT_LEADER);
         assertThat(reply.getLeaderHint()).isEqualTo(FakeReplica.OTHER.value());
@@ -116,10 +122,10 @@ class FrontendRefusalTest {
 
     @Test
     void givesAFollowersCallerARecordItCannotKnow() {
-        door.shardMap.set(mapOfTwoShards());
-        door.replica.loseLeadership(null);
+        frontend.shardMap.set(mapOfTwoShards());
+        frontend.replica.loseLeadership(null);
 
-        Reply reply = door.execute(put().setRangeEpoch(0).build());
+        Reply reply = frontend.execute(put().setRangeEpoch(0).build());
 
         assertRefused(reply, ErrorCode.NOT_LEADER);
         assertThat(reply.getLeaderHint()).isZero();
@@ -128,9 +134,9 @@ class FrontendRefusalTest {
 
     @Test
     void refusesWritesWhileTheLeaderIsNotReady() {
-        door.replica.setReady(false);
+        frontend.replica.setReady(false);
 
-        Reply reply = door.execute(put().build());
+        Reply reply = frontend.execute(put().build());
 
         assertRefused(reply, ErrorCode.LEADER_NOT_READY);
         assertThat(reply.getRetryAfterMillis()).isPositive();
@@ -138,47 +144,47 @@ class FrontendRefusalTest {
 
     @Test
     void refusesWritesBeforeTheShardsFirstEntry() {
-        door.replica.state().setMeta(null);
+        frontend.replica.state().setMeta(null);
 
-        assertRefused(door.execute(put().build()), ErrorCode.LEADER_NOT_READY);
-        assertRefused(door.execute(get(new byte[] {1}).build()), ErrorCode.UNAVAILABLE);
+        assertRefused(frontend.execute(put().build()), ErrorCode.LEADER_NOT_READY);
+        assertRefused(frontend.execute(get(new byte[] {1}).build()), ErrorCode.UNAVAILABLE);
     }
 
     @Test
     void refusesWhenTheReplicaDoesNotRun() {
-        door.replica.setRunning(false);
+        frontend.replica.setRunning(false);
 
-        assertRefused(door.execute(put().build()), ErrorCode.UNAVAILABLE);
+        assertRefused(frontend.execute(put().build()), ErrorCode.UNAVAILABLE);
     }
 
     @Test
     void refusesReadsThatTheBarrierRefuses() {
-        door.barrier.refuse(ErrorCode.NOT_LEADER, FakeReplica.OTHER);
-        Reply notLeader = door.execute(get(new byte[] {1}).build());
-        door.barrier.refuse(ErrorCode.READ_NOT_CONFIRMED, null);
+        frontend.barrier.refuse(ErrorCode.NOT_LEADER, FakeReplica.OTHER);
+        Reply notLeader = frontend.execute(get(new byte[] {1}).build());
+        frontend.barrier.refuse(ErrorCode.READ_NOT_CONFIRMED, null);
 
         assertRefused(notLeader, ErrorCode.NOT_LEADER);
         assertThat(notLeader.getLeaderHint()).isEqualTo(FakeReplica.OTHER.value());
-        assertRefused(door.execute(get(new byte[] {1}).build()), ErrorCode.READ_NOT_CONFIRMED);
+        assertRefused(frontend.execute(get(new byte[] {1}).build()), ErrorCode.READ_NOT_CONFIRMED);
     }
 
     @Test
     void refusesReadsOfAReplicaThatWasClosed() {
-        door.replica.state().close();
+        frontend.replica.state().close();
 
-        assertRefused(door.execute(get(new byte[] {1}).build()), ErrorCode.REPLICA_FAILED);
-        assertRefused(door.execute(put().build()), ErrorCode.REPLICA_FAILED);
-        door.replica.setRunning(false);
-        assertRefused(door.execute(get(new byte[] {1}).build()), ErrorCode.STARTING);
+        assertRefused(frontend.execute(get(new byte[] {1}).build()), ErrorCode.REPLICA_FAILED);
+        assertRefused(frontend.execute(put().build()), ErrorCode.REPLICA_FAILED);
+        frontend.replica.setRunning(false);
+        assertRefused(frontend.execute(get(new byte[] {1}).build()), ErrorCode.STARTING);
     }
 
     @Test
     void refusesNewSessionsOfAFullTable() {
-        door.replica.setStats(new EngineStats(0, 0, Limits.MAX_SESSIONS, 0, 0, 0));
+        frontend.replica.setStats(new EngineStats(0, 0, Limits.MAX_SESSIONS, 0, 0, 0));
 
-        Reply opening = door.execute(
+        Reply opening = frontend.execute(
                 put().setSession(0).setClientId(FrontendHarness.CLIENT).build());
-        Reply open = door.execute(
+        Reply open = frontend.execute(
                 write(OperationType.OPERATION_TYPE_OPEN, OpenOp.newBuilder().setClientId(FrontendHarness.CLIENT))
                         .build());
 
@@ -189,19 +195,22 @@ class FrontendRefusalTest {
 
     @Test
     void refusesWritesThatWouldGrowAFullTableOfResults() {
-        door.replica.setStats(new EngineStats(0, 0, 1, Limits.MAX_SESSION_BYTES, 0, 0));
-        door.replica.applyAtOnce();
+        frontend.replica.setStats(new EngineStats(0, 0, 1, Limits.MAX_SESSION_BYTES, 0, 0));
+        frontend.replica.applyAtOnce();
 
-        assertRefused(door.execute(put().setSequence(5).setFloor(4).build()), ErrorCode.SESSION_TABLE_FULL);
+        assertRefused(frontend.execute(put().setSequence(5).setFloor(4).build()), ErrorCode.SESSION_TABLE_FULL);
         // Its result takes the place of all earlier ones: without such writes the table could never shrink.
-        assertThat(door.execute(put().setSequence(5).setFloor(5).build()).getCode())
+        assertThat(frontend.execute(put().setSequence(5).setFloor(5).build()).getCode())
                 .isZero();
     }
 
-    /** The fear: one client asks for the fate of writes that never were until all replicas run out of memory, again at each start. */
+    /**
+     * Guards against: one client asks for the outcome of writes that never were until all replicas run out of memory,
+     * again at each start.
+     */
     @Test
-    void refusesQuestionsForTheFateOfWritesOnlyWhenTheTableIsTwiceAsFull() {
-        door.replica.applyAtOnce();
+    void refusesResolveOnlyWhenTheTableIsTwiceAsFull() {
+        frontend.replica.applyAtOnce();
         Request question = request(
                         1,
                         OperationType.OPERATION_TYPE_RESOLVE,
@@ -209,20 +218,20 @@ class FrontendRefusalTest {
                 .setSession(5)
                 .build();
 
-        door.replica.setStats(new EngineStats(0, 0, 1, Limits.MAX_SESSION_BYTES, 0, 0));
-        assertThat(door.execute(question).getCode()).isZero();
-        door.replica.setStats(new EngineStats(0, 0, 1, 2 * Limits.MAX_SESSION_BYTES, 0, 0));
-        assertRefused(door.execute(question), ErrorCode.SESSION_TABLE_FULL);
+        frontend.replica.setStats(new EngineStats(0, 0, 1, Limits.MAX_SESSION_BYTES, 0, 0));
+        assertThat(frontend.execute(question).getCode()).isZero();
+        frontend.replica.setStats(new EngineStats(0, 0, 1, 2 * Limits.MAX_SESSION_BYTES, 0, 0));
+        assertRefused(frontend.execute(question), ErrorCode.SESSION_TABLE_FULL);
     }
 
     @Test
     void refusesEverythingWhileItStartsAndWhileItStops() {
-        door.service.setState(ServingState.STARTING);
-        Reply starting = door.execute(get(new byte[] {1}).build());
-        door.service.setState(ServingState.STOPPING);
+        frontend.service.setState(ServingState.STARTING);
+        Reply starting = frontend.execute(get(new byte[] {1}).build());
+        frontend.service.setState(ServingState.STOPPING);
 
         assertRefused(starting, ErrorCode.STARTING);
-        assertRefused(door.execute(put().build()), ErrorCode.SHUTTING_DOWN);
+        assertRefused(frontend.execute(put().build()), ErrorCode.SHUTTING_DOWN);
     }
 
     @Test
@@ -254,8 +263,8 @@ class FrontendRefusalTest {
     }
 
     @Test
-    void dropsAWriteWhoseBudgetEndsInTheQueue() {
-        TestStream stream = door.stream();
+    void dropsAWriteWhoseDeadlinePassesInTheQueue() {
+        TestStream stream = frontend.stream();
         stream.send(put().setId(1).setSequence(1).build());
         stream.send(put().setId(2).setSequence(2).setBudgetMillis(30).build());
 
@@ -269,12 +278,12 @@ class FrontendRefusalTest {
     void refusesManyKeysWhoseRecordsDoNotFitIntoAnAnswer() {
         MultiGetOp.Builder keys = MultiGetOp.newBuilder();
         for (byte i = 0; i < 3; i++) {
-            door.replica.state().store(new byte[] {i}, new byte[600_000]);
+            frontend.replica.state().store(new byte[] {i}, new byte[600_000]);
             keys.addKeys(ByteString.copyFrom(new byte[] {i}));
         }
 
-        Reply reply =
-                door.execute(read(OperationType.OPERATION_TYPE_MULTI_GET, keys).build());
+        Reply reply = frontend.execute(
+                read(OperationType.OPERATION_TYPE_MULTI_GET, keys).build());
 
         assertRefused(reply, ErrorCode.FRAME_TOO_LARGE);
         assertThat(reply.getMessage()).contains("3 keys").contains("1048576");
@@ -313,7 +322,7 @@ class FrontendRefusalTest {
     }
 
     private ShardMeta withRange(TokenRange range) {
-        ShardMeta old = Objects.requireNonNull(door.replica.state().meta());
+        ShardMeta old = Objects.requireNonNull(frontend.replica.state().meta());
         return new ShardMeta(old.shard(), old.lineage(), old.incarnation(), range, 2, 1, 0, 0, 0, 1, false, 0);
     }
 
@@ -328,7 +337,7 @@ class FrontendRefusalTest {
     private ShardRecord record(int shard, TokenRange range) {
         ReplicaRecord replica = new ReplicaRecord(FakeReplica.OTHER, ReplicaRole.VOTER);
         return new ShardRecord(
-                new ShardId(shard), door.replica.group(), 1, range, 2, 1, List.of(replica), FakeReplica.OTHER);
+                new ShardId(shard), frontend.replica.group(), 1, range, 2, 1, List.of(replica), FakeReplica.OTHER);
     }
 
     private static byte[] keyInside(TokenRange range) {

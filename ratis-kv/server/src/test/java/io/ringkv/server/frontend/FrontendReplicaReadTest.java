@@ -19,15 +19,15 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** Reads that need no leader, or that a replica serves which is opened anew meanwhile. */
+/** Tests reads that need no leader, and reads on a replica that is reopened meanwhile. */
 class FrontendReplicaReadTest {
     @AutoClose
-    private final FrontendHarness door = new FrontendHarness();
+    private final FrontendHarness frontend = new FrontendHarness();
 
     @Test
     void servesASessionReadOnceTheReplicaIsFreshEnoughLeaderOrNot() {
-        door.replica.loseLeadership(FakeReplica.OTHER);
-        TestStream stream = door.stream();
+        frontend.replica.loseLeadership(FakeReplica.OTHER);
+        TestStream stream = frontend.stream();
         stream.send(sessionGet(1, 3));
         stream.send(sessionGet(2, 0));
 
@@ -35,24 +35,24 @@ class FrontendReplicaReadTest {
                 .as("a read that asks for nothing")
                 .isEqualTo(2);
         awaitWaiting(1);
-        door.replica.state().applyForeign(2);
+        frontend.replica.state().applyForeign(2);
         assertThat(stream.waitingReplies()).isZero();
-        door.replica.state().applyForeign(3);
+        frontend.replica.state().applyForeign(3);
 
         Reply fresh = stream.awaitReply();
         assertThat(fresh.getId()).isEqualTo(1);
         assertThat(fresh.getRevision()).isEqualTo(3);
-        assertThat(door.replica.state().waiting()).isZero();
+        assertThat(frontend.replica.state().waiting()).isZero();
     }
 
-    /** The fear: whoever was told that a key is gone finds it again at a replica that is behind. */
+    /** Guards against: a client that was told that a key is gone finds it again at a replica that is behind. */
     @Test
     void saysHowNewTheStateWasInWhichAWriteFoundNothingToDo() {
-        door.replica.applyAtOnce().state().applyForeign(7);
+        frontend.replica.applyAtOnce().state().applyForeign(7);
         DeleteOp delete =
                 DeleteOp.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
 
-        Reply reply = door.execute(request(1, OperationType.OPERATION_TYPE_DELETE, delete)
+        Reply reply = frontend.execute(request(1, OperationType.OPERATION_TYPE_DELETE, delete)
                 .setSession(5)
                 .setSequence(1)
                 .build());
@@ -64,8 +64,8 @@ class FrontendReplicaReadTest {
 
     @Test
     void refusesASessionReadWhoseReplicaStaysBehind() {
-        Reply reply =
-                door.execute(sessionGet(1, 3).toBuilder().setBudgetMillis(40).build());
+        Reply reply = frontend.execute(
+                sessionGet(1, 3).toBuilder().setBudgetMillis(40).build());
 
         assertThat(reply.getCode()).isEqualTo(ErrorCode.REPLICA_BEHIND.number());
         assertThat(reply.getMessage()).contains("revision 3");
@@ -83,27 +83,27 @@ class FrontendReplicaReadTest {
 
     @Test
     void usesOneCallbackForAllReadsThatWaitForFreshness() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
         for (int i = 1; i <= 20; i++) {
             stream.send(sessionGet(i, i));
         }
         stream.send(ClientFrame.newBuilder().setPing(5).build());
         stream.awaitPong(5);
 
-        assertThat(door.replica.state().waiting()).isEqualTo(1);
+        assertThat(frontend.replica.state().waiting()).isEqualTo(1);
         for (int i = 1; i <= 20; i++) {
-            door.replica.state().applyForeign(i);
+            frontend.replica.state().applyForeign(i);
             assertThat(stream.awaitReply().getId()).isEqualTo(i);
         }
     }
 
     @Test
     void refusesWaitingSessionReadsWhenTheReplicaCloses() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
         stream.send(sessionGet(1, 3));
         awaitWaiting(1);
 
-        door.replica.state().close();
+        frontend.replica.state().close();
 
         assertThat(stream.awaitReply().getCode()).isEqualTo(ErrorCode.UNAVAILABLE.number());
     }
@@ -111,25 +111,25 @@ class FrontendReplicaReadTest {
     @Test
     void doesNotReadAStateOpenedAfterTheReadCame() {
         // It may be behind what the barrier confirms: the old state had the key.
-        door.replica.state().store(new byte[] {'k'}, new byte[] {1});
-        door.barrier.hold();
-        TestStream stream = door.stream();
+        frontend.replica.state().store(new byte[] {'k'}, new byte[] {1});
+        frontend.barrier.hold();
+        TestStream stream = frontend.stream();
         stream.send(get(1, "k"));
         awaitHeld(1);
 
-        door.replica.reopen(TokenRange.fullCircle());
-        door.onLoop(door.barrier::serveHeld);
+        frontend.replica.reopen(TokenRange.fullCircle());
+        frontend.onLoop(frontend.barrier::serveHeld);
 
         assertThat(stream.awaitReply().getCode()).isEqualTo(ErrorCode.REPLICA_FAILED.number());
     }
 
     @Test
     void servesAStaleReadWithoutTheBarrierAndClaimsNoAge() {
-        door.barrier.refuse(ErrorCode.NOT_LEADER, null);
-        door.replica.loseLeadership(null);
-        door.replica.state().store(new byte[] {'k'}, new byte[] {1});
+        frontend.barrier.refuse(ErrorCode.NOT_LEADER, null);
+        frontend.replica.loseLeadership(null);
+        frontend.replica.state().store(new byte[] {'k'}, new byte[] {1});
 
-        Reply reply = door.execute(get(1, "k").toBuilder()
+        Reply reply = frontend.execute(get(1, "k").toBuilder()
                 .setConsistency(Consistency.CONSISTENCY_STALE)
                 .build());
 
@@ -140,21 +140,21 @@ class FrontendReplicaReadTest {
     @Test
     void saysHowOldAStaleReadMayBeWhenThatIsProved() {
         long provedAt = System.nanoTime() - 3_000_000_000L;
-        door.freshness.set((replica, revision) -> OptionalLong.of(provedAt));
+        frontend.freshness.set((replica, revision) -> OptionalLong.of(provedAt));
         Request stale = get(1, "k").toBuilder()
                 .setConsistency(Consistency.CONSISTENCY_STALE)
                 .build();
 
-        assertThat(door.execute(stale).getStalenessMillis()).isGreaterThan(3_000);
-        assertThat(door.execute(get(2, "k")).getStalenessMillis()).isZero();
+        assertThat(frontend.execute(stale).getStalenessMillis()).isGreaterThan(3_000);
+        assertThat(frontend.execute(get(2, "k")).getStalenessMillis()).isZero();
     }
 
     private void awaitHeld(int count) {
-        Await.until(count + " reads wait for the barrier", () -> door.barrier.held() == count);
+        Await.until(count + " reads wait for the barrier", () -> frontend.barrier.held() == count);
     }
 
     private void awaitWaiting(int count) {
-        Await.until(count + " callbacks wait", () -> door.replica.state().waiting() == count);
+        Await.until(count + " callbacks wait", () -> frontend.replica.state().waiting() == count);
     }
 
     private static Request get(long id, String key) {

@@ -28,11 +28,11 @@ import org.junit.jupiter.api.Test;
 
 class FrontendStreamTest {
     @AutoClose
-    private final FrontendHarness door = new FrontendHarness();
+    private final FrontendHarness frontend = new FrontendHarness();
 
     @Test
     void takesRequestsInTheFrameOfTheHello() {
-        TestStream stream = door.rawStream();
+        TestStream stream = frontend.rawStream();
 
         stream.send(ClientFrame.newBuilder()
                 .setHello(FrontendHarness.hello().toBuilder().clearClusterId().clearServerId())
@@ -44,7 +44,7 @@ class FrontendStreamTest {
 
     @Test
     void closesAStreamThatDoesNotBeginWithHello() {
-        TestStream stream = door.rawStream();
+        TestStream stream = frontend.rawStream();
 
         stream.send(get(1, "k"));
 
@@ -54,8 +54,8 @@ class FrontendStreamTest {
 
     @Test
     void closesOnlyTheStreamThatSaysHelloTwice() {
-        TestStream healthy = door.stream();
-        TestStream stream = door.stream();
+        TestStream healthy = frontend.stream();
+        TestStream stream = frontend.stream();
 
         stream.send(ClientFrame.newBuilder().setHello(FrontendHarness.hello()).build());
 
@@ -66,7 +66,7 @@ class FrontendStreamTest {
 
     @Test
     void answersPings() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
 
         stream.send(ClientFrame.newBuilder().setPing(77).build());
 
@@ -74,24 +74,24 @@ class FrontendStreamTest {
     }
 
     @Test
-    void givesSignsOfLifeWhenThereIsNothingToSay() {
-        TestStream stream = door.stream();
+    void sendsKeepalivesWhenIdle() {
+        TestStream stream = frontend.stream();
 
         stream.awaitFrames(3);
     }
 
     @Test
     void tellsOfANewerShardMap() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
 
-        door.shardMap.set(new ShardMap(FrontendHarness.CLUSTER, 12, 1, List.of(), List.of(), List.of()));
-        door.service.ringEpochChanged();
+        frontend.shardMap.set(new ShardMap(FrontendHarness.CLUSTER, 12, 1, List.of(), List.of(), List.of()));
+        frontend.service.ringEpochChanged();
 
         stream.awaitRingEpoch(12);
     }
 
     @Test
-    void cutsOffASilentClient() throws Exception {
+    void disconnectsAnIdleClient() throws Exception {
         try (FrontendHarness strict = new FrontendHarness(silence(200))) {
             TestStream stream = strict.stream();
 
@@ -100,8 +100,8 @@ class FrontendStreamTest {
     }
 
     @Test
-    void endsAStreamInGoodOrderAfterTheLastAnswer() {
-        TestStream stream = door.stream();
+    void endsAStreamGracefullyAfterTheLastAnswer() {
+        TestStream stream = frontend.stream();
         stream.send(put(1, 1, "k"));
         stream.finish();
 
@@ -113,8 +113,8 @@ class FrontendStreamTest {
 
     @Test
     void appliesWritesAndReadsThem() throws Exception {
-        door.replica.applyAtOnce();
-        TestStream stream = door.stream();
+        frontend.replica.applyAtOnce();
+        TestStream stream = frontend.stream();
 
         stream.send(put(1, 1, "a"), put(2, 2, "b"));
         List<Reply> written = stream.awaitReplies(2);
@@ -147,9 +147,9 @@ class FrontendStreamTest {
 
     @Test
     void leavesValuesOutWhenAsked() throws Exception {
-        door.replica.state().store(new byte[] {'a'}, new byte[] {1, 2, 3});
+        frontend.replica.state().store(new byte[] {'a'}, new byte[] {1, 2, 3});
 
-        Reply get = door.execute(request(
+        Reply get = frontend.execute(request(
                         1,
                         OperationType.OPERATION_TYPE_GET,
                         GetOp.newBuilder()
@@ -157,7 +157,7 @@ class FrontendStreamTest {
                                 .setMetadataOnly(true)
                                 .build())
                 .build());
-        Reply scan = door.execute(request(
+        Reply scan = frontend.execute(request(
                         2,
                         OperationType.OPERATION_TYPE_SCAN,
                         ScanOp.newBuilder().setKeysOnly(true).build())
@@ -171,7 +171,7 @@ class FrontendStreamTest {
 
     @Test
     void sendsTheAnswersOfOneEntryInOneFrame() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
         List<Request> requests = new ArrayList<>();
         for (int i = 1; i <= 41; i++) {
             requests.add(put(i, i, "k" + i));
@@ -185,7 +185,7 @@ class FrontendStreamTest {
         stream.awaitReply();
         awaitUndecided(1);
         // Not beside the loop: it may come by at any time and send what is there.
-        door.onLoop(door.replica::applyNext);
+        frontend.onLoop(frontend.replica::applyNext);
         stream.awaitReplies(40);
 
         assertThat(stream.repliesPerFrame()).containsExactly(1, 1, 40);
@@ -193,14 +193,14 @@ class FrontendStreamTest {
 
     @Test
     void sendsTheAnswersOfOneBarrierRoundInOneFrame() {
-        door.barrier.hold();
-        TestStream stream = door.stream();
+        frontend.barrier.hold();
+        TestStream stream = frontend.stream();
         for (int i = 1; i <= 30; i++) {
             stream.send(get(i, "k"));
         }
         awaitHeld(30);
 
-        door.onLoop(door.barrier::serveHeld);
+        frontend.onLoop(frontend.barrier::serveHeld);
         stream.awaitReplies(30);
 
         assertThat(stream.repliesPerFrame()).containsExactly(30);
@@ -208,8 +208,8 @@ class FrontendStreamTest {
 
     @Test
     void answersADuplicateOnAnotherStreamWithTheOutcomeOfTheFirst() {
-        TestStream first = door.stream();
-        TestStream second = door.stream();
+        TestStream first = frontend.stream();
+        TestStream second = frontend.stream();
         first.send(put(1, 1, "k"));
         awaitUndecided(1);
         second.send(put(9, 1, "k"));
@@ -222,27 +222,27 @@ class FrontendStreamTest {
         Reply joined = second.awaitReply();
         assertThat(joined.getId()).isEqualTo(9);
         assertThat(joined.getRevision()).isEqualTo(1);
-        assertThat(door.replica.state().appliedSequences()).containsExactly(1L);
+        assertThat(frontend.replica.state().appliedSequences()).containsExactly(1L);
     }
 
     @Test
     void opensASessionWithTheFirstWrite() {
-        door.replica.applyAtOnce();
+        frontend.replica.applyAtOnce();
         Request first = put(1, 1, "k").toBuilder()
                 .setSession(0)
                 .setClientId(FrontendHarness.CLIENT)
                 .build();
 
-        assertThat(door.execute(first).getCode()).isZero();
+        assertThat(frontend.execute(first).getCode()).isZero();
     }
 
     @Test
     void doesNotStopTheStreamForOneShardWithoutLeaderOrWithAHungLog() {
-        door.replica.loseLeadership(null);
-        FakeReplica hung = door.host.add(new FakeReplica(2, TokenRange.fullCircle()));
-        FakeReplica healthy = door.host.add(new FakeReplica(3, TokenRange.fullCircle()));
+        frontend.replica.loseLeadership(null);
+        FakeReplica hung = frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
+        FakeReplica healthy = frontend.host.add(new FakeReplica(3, TokenRange.fullCircle()));
         healthy.applyAtOnce();
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
 
         stream.send(put(1, 1, "k"));
         stream.send(put(2, 1, "k").toBuilder().setShard(2).build());
@@ -255,9 +255,9 @@ class FrontendStreamTest {
 
     @Test
     void endsAllStreamsWhenItStops() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
 
-        door.service.closeStreams();
+        frontend.service.closeStreams();
 
         assertThat(stream.awaitFailure().getCode()).isEqualTo(ErrorCode.SHUTTING_DOWN.number());
         assertThat(stream.awaitEnd().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
@@ -265,26 +265,26 @@ class FrontendStreamTest {
 
     @Test
     void forgetsCancelledStreams() {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
 
         stream.cancel();
 
-        Await.until("no stream is open", () -> door.service.openStreams() == 0);
+        Await.until("no stream is open", () -> frontend.service.openStreams() == 0);
     }
 
     private void replicaApplies(int entries) {
         for (int i = 0; i < entries; i++) {
             awaitUndecided(1);
-            door.replica.applyNext();
+            frontend.replica.applyNext();
         }
     }
 
     private void awaitUndecided(int count) {
-        Await.until(count + " entries are undecided", () -> door.replica.undecided() == count);
+        Await.until(count + " entries are undecided", () -> frontend.replica.undecided() == count);
     }
 
     private void awaitHeld(int count) {
-        Await.until(count + " reads wait for the barrier", () -> door.barrier.held() == count);
+        Await.until(count + " reads wait for the barrier", () -> frontend.barrier.held() == count);
     }
 
     private static FrontendSettings silence(int millis) {

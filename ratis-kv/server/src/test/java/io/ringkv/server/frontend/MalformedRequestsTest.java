@@ -35,7 +35,7 @@ class MalformedRequestsTest {
     private static final ByteString HUGE_VALUE = ByteString.copyFrom(new byte[Limits.MAX_VALUE_BYTES + 1]);
 
     @AutoClose
-    private final FrontendHarness door = new FrontendHarness();
+    private final FrontendHarness frontend = new FrontendHarness();
 
     static Stream<Arguments> wrongWrites() {
         CompareAndSetOp cas = CompareAndSetOp.newBuilder()
@@ -186,15 +186,15 @@ class MalformedRequestsTest {
     @ParameterizedTest(name = "{0}: {1}")
     @MethodSource({"wrongWrites", "wrongHeadersAndSessions", "wrongReadsAndTypes"})
     void refusesWhatIsWrongInItselfAndNamesIt(ErrorCode code, String words, Request request) {
-        TestStream stream = door.stream();
+        TestStream stream = frontend.stream();
 
         stream.send(request);
         Reply reply = stream.awaitReply();
 
         assertRefused(reply, code);
         assertThat(reply.getMessage()).startsWith(code.name() + ": ").contains(words);
-        assertThat(door.replica.undecided()).isZero();
-        assertThat(door.execute(request))
+        assertThat(frontend.replica.undecided()).isZero();
+        assertThat(frontend.execute(request))
                 .as("the unary call")
                 .isEqualTo(reply.toBuilder().clearLoad().build());
     }

@@ -54,7 +54,7 @@ final class QuorumLossDetectorTest {
         assertThat(quorum.explain(FOLLOWS, replica).code()).isEqualTo(ErrorCode.QUORUM_LOST);
     }
 
-    /** Feared: a map that is out of date hides a shard that works. */
+    /** Guards against: a map that is out of date hides a shard that works. */
     @Test
     void believesALeaderMoreThanTheMap() {
         map.set(mapOf(ServerState.ACTIVE, ServerState.DOWN, ServerState.DOWN));
@@ -68,7 +68,9 @@ final class QuorumLossDetectorTest {
         assertThat(quorum.explain(FOLLOWS, replica)).isEqualTo(FOLLOWS);
     }
 
-    /** Feared: what may stand in a log, and be committed when the servers return, is reported as not applied. */
+    /**
+     * Guards against: what may stand in a log, and be committed when the servers return, is reported as not applied.
+     */
     @Test
     void leavesWhatMayHaveReachedALogInDoubt() {
         map.set(mapOf(ServerState.ACTIVE, ServerState.DOWN, ServerState.DOWN));

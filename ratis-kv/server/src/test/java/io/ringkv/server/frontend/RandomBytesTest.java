@@ -39,8 +39,8 @@ import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Test;
 
 /**
- * Strangers send random bytes in several ways: to the socket, behind a valid HTTP/2 preface, and as messages of valid calls.
- * Meanwhile every request of a well-behaved client is answered.
+ * Misbehaving clients send random bytes in several ways: to the socket, behind a valid HTTP/2 preface, and as messages
+ * of valid calls. Meanwhile every request of a well-behaved client is answered.
  */
 class RandomBytesTest {
     private static final long DURATION_NANOS = TimeUnit.SECONDS.toNanos(6);
@@ -50,15 +50,15 @@ class RandomBytesTest {
     void keepsServingOthersWhileItIsSentRandomBytes() throws Exception {
         long seed = Long.getLong("ringkv.seed", System.nanoTime());
         ExecutorService strangers = Executors.newFixedThreadPool(3);
-        try (FrontendHarness door = new FrontendHarness()) {
-            door.replica.applyAtOnce();
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            frontend.replica.applyAtOnce();
             long end = System.nanoTime() + DURATION_NANOS;
             LongPredicate goesOn = now -> end - now > 0;
-            Future<?> raw = strangers.submit(() -> sockets(door.port(), new Random(seed), new byte[0], goesOn));
-            Future<?> framed = strangers.submit(() -> sockets(door.port(), new Random(seed + 1), PREFACE, goesOn));
-            Future<?> calls = strangers.submit(() -> calls(door.port(), new Random(seed + 2), goesOn));
+            Future<?> raw = strangers.submit(() -> sockets(frontend.port(), new Random(seed), new byte[0], goesOn));
+            Future<?> framed = strangers.submit(() -> sockets(frontend.port(), new Random(seed + 1), PREFACE, goesOn));
+            Future<?> calls = strangers.submit(() -> calls(frontend.port(), new Random(seed + 2), goesOn));
 
-            TestStream stream = door.stream();
+            TestStream stream = frontend.stream();
             long sequence = 0;
             while (goesOn.test(System.nanoTime())) {
                 sequence++;
@@ -72,11 +72,11 @@ class RandomBytesTest {
             framed.get(30, TimeUnit.SECONDS);
             calls.get(30, TimeUnit.SECONDS);
             assertThat(sequence).isPositive();
-            assertThat(door.replica.state().appliedSequences())
+            assertThat(frontend.replica.state().appliedSequences())
                     .filteredOn(each -> each > 0)
                     .isNotEmpty();
-            Await.until("the strangers' streams are gone", () -> door.service.openStreams() == 1);
-            Await.until("all memory is given back", () -> door.requestBytes() == 0);
+            Await.until("the strangers' streams are gone", () -> frontend.service.openStreams() == 1);
+            Await.until("all memory is given back", () -> frontend.requestBytes() == 0);
         } finally {
             strangers.shutdownNow();
         }

@@ -22,7 +22,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Clients that take nothing, or do not finish what they say, hold little memory for a short time, however many they are. */
+/**
+ * Clients that do not read their replies, or do not finish their messages, hold little memory for a short time, however
+ * many they are.
+ */
 final class StuckClientsTest {
     private static final int MEMORY = 2 << 20;
     private static final int STREAM_RESULTS = 1 << 20;
@@ -31,9 +34,9 @@ final class StuckClientsTest {
     private static final int LARGE_VALUE_BYTES = 3 * MEMORY / 4;
 
     /** Long enough that nobody is cut off during a test. */
-    private static final int PATIENT_HEARTBEAT_MILLIS = 10_000;
+    private static final int LONG_HEARTBEAT_MILLIS = 10_000;
 
-    private static final int IMPATIENT_HEARTBEAT_MILLIS = 50;
+    private static final int SHORT_HEARTBEAT_MILLIS = 50;
 
     private final EventLoops loops = EventLoops.start(1, "stuck-clients");
     private final List<ManagedChannel> channels = new ArrayList<>();
@@ -45,26 +48,27 @@ final class StuckClientsTest {
     }
 
     @Test
-    void thoseWhoTakeNothingShareTheMemoryForResultsAndOthersAreServed() throws Exception {
+    void clientsThatDoNotReadShareTheResultBudgetAndOthersAreServed() throws Exception {
         int clients = 12;
         int reads = 60;
-        try (FrontendHarness door =
-                new FrontendHarness(settings(PATIENT_HEARTBEAT_MILLIS, 6 * PATIENT_HEARTBEAT_MILLIS))) {
-            door.replica.state().store(new byte[] {'k'}, new byte[VALUE_BYTES]);
-            List<TestStream> stuck =
-                    IntStream.range(0, clients).mapToObj(i -> slowReader(door)).toList();
+        try (FrontendHarness frontend =
+                new FrontendHarness(settings(LONG_HEARTBEAT_MILLIS, 6 * LONG_HEARTBEAT_MILLIS))) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[VALUE_BYTES]);
+            List<TestStream> stuck = IntStream.range(0, clients)
+                    .mapToObj(i -> slowReader(frontend))
+                    .toList();
             for (TestStream each : stuck) {
                 each.send(IntStream.rangeClosed(1, reads)
                         .mapToObj(StuckClientsTest::get)
                         .toArray(Request[]::new));
             }
-            Await.until("results wait", () -> resultBytes(door) > MEMORY / 2);
+            Await.until("results wait", () -> resultBytes(frontend) > MEMORY / 2);
 
-            TestStream other = door.stream();
+            TestStream other = frontend.stream();
             for (int i = 1; i <= 100; i++) {
                 other.send(get(i));
                 assertThat(other.awaitReply().getCode()).isZero();
-                assertThat(resultBytes(door)).isLessThan(MEMORY + clients * 2.0 * VALUE_BYTES);
+                assertThat(resultBytes(frontend)).isLessThan(MEMORY + clients * 2.0 * VALUE_BYTES);
             }
 
             stuck.forEach(each -> each.request(Integer.MAX_VALUE));
@@ -74,21 +78,21 @@ final class StuckClientsTest {
                         .extracting(Reply::getId)
                         .doesNotHaveDuplicates();
             }
-            Await.until("all memory is given back", () -> resultBytes(door) == 0);
+            Await.until("all memory is given back", () -> resultBytes(frontend) == 0);
         }
     }
 
     @Test
-    void whoHoldsTheMemoryOfAllIsCutOffWithoutDelay() throws Exception {
+    void aClientThatHoldsAllMemoryIsDisconnectedWithoutDelay() throws Exception {
         int anHour = 3_600_000;
-        try (FrontendHarness door = new FrontendHarness(settings(IMPATIENT_HEARTBEAT_MILLIS, anHour))) {
-            door.replica.state().store(new byte[] {'k'}, new byte[MEMORY]);
-            TestStream stuck = slowReader(door);
+        try (FrontendHarness frontend = new FrontendHarness(settings(SHORT_HEARTBEAT_MILLIS, anHour))) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[MEMORY]);
+            TestStream stuck = slowReader(frontend);
 
             stuck.send(get(1), get(2), get(3));
 
-            Await.until("it is cut off", () -> door.service.openStreams() == 0);
-            Await.until("all memory is given back", () -> resultBytes(door) == 0 && door.requestBytes() == 0);
+            Await.until("it is cut off", () -> frontend.service.openStreams() == 0);
+            Await.until("all memory is given back", () -> resultBytes(frontend) == 0 && frontend.requestBytes() == 0);
             stuck.request(Integer.MAX_VALUE);
             assertThat(stuck.awaitEnd().isOk()).isFalse();
             assertThat(stuck.waitingReplies())
@@ -98,24 +102,25 @@ final class StuckClientsTest {
     }
 
     @Test
-    void thoseWhoHoldNothingAreServedInTheEndHoweverManyReadAtOnce() throws Exception {
+    void clientsThatHoldNothingAreEventuallyServedHoweverManyReadAtOnce() throws Exception {
         int anHour = 3_600_000;
         int clients = 12;
-        try (FrontendHarness door = new FrontendHarness(settings(IMPATIENT_HEARTBEAT_MILLIS, anHour))) {
-            door.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
-            List<TestStream> stuck =
-                    IntStream.range(0, clients).mapToObj(i -> slowReader(door)).toList();
-            TestStream last = door.stream();
-            door.barrier.hold();
+        try (FrontendHarness frontend = new FrontendHarness(settings(SHORT_HEARTBEAT_MILLIS, anHour))) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
+            List<TestStream> stuck = IntStream.range(0, clients)
+                    .mapToObj(i -> slowReader(frontend))
+                    .toList();
+            TestStream last = frontend.stream();
+            frontend.barrier.hold();
             stuck.forEach(each -> each.send(get(1)));
-            Await.until("they wait", () -> door.barrier.held() == clients);
+            Await.until("they wait", () -> frontend.barrier.held() == clients);
             last.send(get(1));
-            Await.until("the last waits", () -> door.barrier.held() == clients + 1);
+            Await.until("the last waits", () -> frontend.barrier.held() == clients + 1);
 
-            door.onLoop(door.barrier::serveHeld);
+            frontend.onLoop(frontend.barrier::serveHeld);
 
             Await.until("the last is served", () -> {
-                assertThat(resultBytes(door)).isLessThan(3.0 * MEMORY);
+                assertThat(resultBytes(frontend)).isLessThan(3.0 * MEMORY);
                 return last.waitingReplies() > 0;
             });
             assertThat(last.awaitReply().getCode()).isZero();
@@ -125,22 +130,22 @@ final class StuckClientsTest {
     @Test
     void unaryCallsOfOneConnectionShareTheMemoryForResultsAndAreRefusedBeyondThat() throws Exception {
         int calls = 20;
-        try (FrontendHarness door =
-                new FrontendHarness(settings(PATIENT_HEARTBEAT_MILLIS, 6 * PATIENT_HEARTBEAT_MILLIS))) {
-            door.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
-            door.barrier.hold();
-            ManagedChannel connection = connect(door);
+        try (FrontendHarness frontend =
+                new FrontendHarness(settings(LONG_HEARTBEAT_MILLIS, 6 * LONG_HEARTBEAT_MILLIS))) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
+            frontend.barrier.hold();
+            ManagedChannel connection = connect(frontend);
             List<SlowCall> slow = IntStream.rangeClosed(1, calls)
                     .mapToObj(i -> new SlowCall(connection, get(i)))
                     .toList();
-            Await.until("all arrived", () -> door.barrier.held() == calls);
+            Await.until("all arrived", () -> frontend.barrier.held() == calls);
 
-            door.onLoop(door.barrier::serveHeld);
-            Await.until("all are answered", () -> door.requestBytes() == 0);
+            frontend.onLoop(frontend.barrier::serveHeld);
+            Await.until("all are answered", () -> frontend.requestBytes() == 0);
 
-            assertThat(resultBytes(door)).isBetween(MEMORY / 2.0, 1.0 * MEMORY);
+            assertThat(resultBytes(frontend)).isBetween(MEMORY / 2.0, 1.0 * MEMORY);
             for (int i = 1; i <= 5; i++) {
-                assertThat(door.execute(get(i)).getCode()).as("others").isZero();
+                assertThat(frontend.execute(get(i)).getCode()).as("others").isZero();
             }
             slow.forEach(SlowCall::take);
             List<Reply> replies = slow.stream().map(SlowCall::awaitReply).toList();
@@ -149,19 +154,19 @@ final class StuckClientsTest {
                     .filteredOn(reply -> reply.getCode() == ErrorCode.OVERLOADED.number())
                     .hasSize(calls - 1)
                     .allMatch(reply -> reply.getNotProposed() && reply.getRetryAfterMillis() > 0);
-            Await.until("all memory is given back", () -> resultBytes(door) == 0);
+            Await.until("all memory is given back", () -> resultBytes(frontend) == 0);
         }
     }
 
     @Test
     void aUnaryCallWhoseAnswerIsNotTakenIsReset() throws Exception {
-        try (FrontendHarness door = new FrontendHarness(settings(IMPATIENT_HEARTBEAT_MILLIS, 500))) {
-            door.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
+        try (FrontendHarness frontend = new FrontendHarness(settings(SHORT_HEARTBEAT_MILLIS, 500))) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
 
-            SlowCall slow = new SlowCall(connect(door), get(1));
+            SlowCall slow = new SlowCall(connect(frontend), get(1));
 
-            Await.until("it is cut off", () -> stuckClients(door) == 1);
-            Await.until("all memory is given back", () -> resultBytes(door) == 0);
+            Await.until("it is cut off", () -> stuckClients(frontend) == 1);
+            Await.until("all memory is given back", () -> resultBytes(frontend) == 0);
             slow.take();
             assertThat(slow.awaitEnd().isOk()).isFalse();
         }
@@ -169,23 +174,23 @@ final class StuckClientsTest {
 
     @Test
     void theAnswerOfACancelledUnaryCallIsDropped() throws Exception {
-        try (FrontendHarness door =
-                new FrontendHarness(settings(PATIENT_HEARTBEAT_MILLIS, 6 * PATIENT_HEARTBEAT_MILLIS))) {
-            door.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
-            SlowCall slow = new SlowCall(connect(door), get(1));
-            Await.until("the answer waits", () -> resultBytes(door) > 0);
+        try (FrontendHarness frontend =
+                new FrontendHarness(settings(LONG_HEARTBEAT_MILLIS, 6 * LONG_HEARTBEAT_MILLIS))) {
+            frontend.replica.state().store(new byte[] {'k'}, new byte[LARGE_VALUE_BYTES]);
+            SlowCall slow = new SlowCall(connect(frontend), get(1));
+            Await.until("the answer waits", () -> resultBytes(frontend) > 0);
 
             slow.cancel();
 
-            Await.until("all memory is given back", () -> resultBytes(door) == 0);
+            Await.until("all memory is given back", () -> resultBytes(frontend) == 0);
         }
     }
 
     @Test
     void aMessageThatDoesNotArriveWholeEndsItsCall() throws Exception {
-        try (FrontendHarness door = new FrontendHarness(settings(IMPATIENT_HEARTBEAT_MILLIS, 500));
-                HalfCall unary = new HalfCall(door.port(), "ringkv.v1.Kv/Execute", 1 << 20, 50_000);
-                HalfCall stream = new HalfCall(door.port(), "ringkv.v1.Kv/Stream", 1 << 20, 50_000)) {
+        try (FrontendHarness frontend = new FrontendHarness(settings(SHORT_HEARTBEAT_MILLIS, 500));
+                HalfCall unary = new HalfCall(frontend.port(), "ringkv.v1.Kv/Execute", 1 << 20, 50_000);
+                HalfCall stream = new HalfCall(frontend.port(), "ringkv.v1.Kv/Stream", 1 << 20, 50_000)) {
             unary.awaitEnd();
             stream.awaitEnd();
         }
@@ -195,10 +200,10 @@ final class StuckClientsTest {
     void beginningsOfMessagesThatFillTheMemoryEndWithoutDelay() throws Exception {
         int anHour = 3_600_000;
         List<HalfCall> calls = new ArrayList<>();
-        try (FrontendHarness door = new FrontendHarness(settings(IMPATIENT_HEARTBEAT_MILLIS, anHour))) {
+        try (FrontendHarness frontend = new FrontendHarness(settings(SHORT_HEARTBEAT_MILLIS, anHour))) {
             for (int i = 0; i <= MEMORY / 60_000; i++) {
                 calls.add(new HalfCall(
-                        door.port(), i % 2 == 0 ? "ringkv.v1.Kv/Execute" : "ringkv.v1.Kv/Stream", 1 << 20, 60_000));
+                        frontend.port(), i % 2 == 0 ? "ringkv.v1.Kv/Execute" : "ringkv.v1.Kv/Stream", 1 << 20, 60_000));
             }
             // One of them is enough to have room again; which one depends on the order of arrival, but all are as old.
             calls.get(0).awaitEnd();
@@ -211,29 +216,29 @@ final class StuckClientsTest {
 
     @Test
     void aFrameOfTinyRequestsIsChargedForWhatItTakes() throws Exception {
-        try (FrontendHarness door =
-                new FrontendHarness(settings(PATIENT_HEARTBEAT_MILLIS, 6 * PATIENT_HEARTBEAT_MILLIS))) {
-            door.barrier.hold();
-            TestStream stream = door.stream();
+        try (FrontendHarness frontend =
+                new FrontendHarness(settings(LONG_HEARTBEAT_MILLIS, 6 * LONG_HEARTBEAT_MILLIS))) {
+            frontend.barrier.hold();
+            TestStream stream = frontend.stream();
             int requests = 1_000;
 
             stream.send(IntStream.rangeClosed(1, requests)
                     .mapToObj(StuckClientsTest::get)
                     .toArray(Request[]::new));
 
-            Await.until("all arrived", () -> door.barrier.held() == requests);
-            assertThat(door.requestBytes()).isGreaterThan(requests * (double) FrameLease.REQUEST_HEAP_BYTES);
-            door.barrier.serveHeld();
+            Await.until("all arrived", () -> frontend.barrier.held() == requests);
+            assertThat(frontend.requestBytes()).isGreaterThan(requests * (double) FrameLease.REQUEST_HEAP_BYTES);
+            frontend.barrier.serveHeld();
             stream.awaitReplies(requests);
         }
     }
 
     @Test
     void aReadThatIsOneTooManyIsToldWhenToComeBack() throws Exception {
-        try (FrontendHarness door = new FrontendHarness()) {
-            door.barrier.refuse(ErrorCode.OVERLOADED, null);
+        try (FrontendHarness frontend = new FrontendHarness()) {
+            frontend.barrier.refuse(ErrorCode.OVERLOADED, null);
 
-            Reply refused = door.execute(get(1));
+            Reply refused = frontend.execute(get(1));
 
             assertThat(refused.getCode()).isEqualTo(ErrorCode.OVERLOADED.number());
             assertThat(refused.getNotProposed()).isTrue();
@@ -241,25 +246,28 @@ final class StuckClientsTest {
         }
     }
 
-    private ManagedChannel connect(FrontendHarness door) {
-        ManagedChannel channel = Channels.open(new HostPort("localhost", door.port()), loops, loops.group());
+    private ManagedChannel connect(FrontendHarness frontend) {
+        ManagedChannel channel = Channels.open(new HostPort("localhost", frontend.port()), loops, loops.group());
         channels.add(channel);
         return channel;
     }
 
-    private TestStream slowReader(FrontendHarness door) {
-        TestStream stream = TestStream.slowReader(KvGrpc.newStub(connect(door)));
+    private TestStream slowReader(FrontendHarness frontend) {
+        TestStream stream = TestStream.slowReader(KvGrpc.newStub(connect(frontend)));
         stream.send(ClientFrame.newBuilder().setHello(FrontendHarness.hello()).build());
         stream.awaitWelcome();
         return stream;
     }
 
-    private static double resultBytes(FrontendHarness door) {
-        return door.meters.get("ringkv_frontend_result_bytes").gauge().value();
+    private static double resultBytes(FrontendHarness frontend) {
+        return frontend.meters.get("ringkv_frontend_result_bytes").gauge().value();
     }
 
-    private static double stuckClients(FrontendHarness door) {
-        return door.meters.get("ringkv_frontend_stuck_streams_total").counter().count();
+    private static double stuckClients(FrontendHarness frontend) {
+        return frontend.meters
+                .get("ringkv_frontend_stuck_streams_total")
+                .counter()
+                .count();
     }
 
     private static FrontendSettings settings(int heartbeatMillis, int idleTimeoutMillis) {

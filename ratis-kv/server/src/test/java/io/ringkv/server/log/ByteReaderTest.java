@@ -8,7 +8,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class ByteReaderTest {
-    /** So many times the rounds of a build. */
+    /** Multiplier for the number of rounds. */
     private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
     @Test

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Feared: a replica that skips or misreads what others apply. Every doubt must end in a named refusal. */
+/** Guards against: a replica that skips or misreads what others apply. Every doubt must end in a named refusal. */
 class LogEntryTest {
 
     private static final EntryHeader HEADER = new EntryHeader(1, 7, 3, 11, 123_456, 1_700_000_000_000L, 0xfeedL);

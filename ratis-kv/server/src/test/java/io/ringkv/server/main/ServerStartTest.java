@@ -38,7 +38,7 @@ class ServerStartTest {
     private Path root;
 
     @Test
-    void opensItsDoorsAndWaitsForItsCluster() throws Exception {
+    void opensItsPortsAndWaitsForItsCluster() throws Exception {
         try (ServerProcess server = start("a", "s1", Map.of());
                 EventLoops loops = EventLoops.start(1, "test-client")) {
             assertThat(Files.readString(root.resolve("a/run.json")))
@@ -110,16 +110,16 @@ class ServerStartTest {
                 "a", "s1", Map.of("advertise-host", "elsewhere"), ErrorCode.ADDRESS_CHANGED, "join as a new server");
     }
 
-    /** The fear: it has forgotten what it was to its shards, and votes a second time. */
+    /** Guards against: it has forgotten what it was to its shards, and votes a second time. */
     @Test
-    void refusesToBeginAnewWhenTheClusterKnowsIt() {
+    void refusesToStartEmptyWhenTheClusterKnowsIt() {
         join("a", "s1");
 
         assertRefused("a", "s1", Map.of(), ErrorCode.DATA_DIRECTORY_UNREADABLE, "ledger");
     }
 
     @Test
-    void refusesALabelThatIsNone() {
+    void refusesAnInvalidLabel() {
         assertThatThrownBy(() -> start("a", "not a label", Map.of())).hasMessageContaining("\"not a label\"");
     }
 

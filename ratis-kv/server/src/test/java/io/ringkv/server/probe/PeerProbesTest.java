@@ -31,7 +31,7 @@ class PeerProbesTest {
 
     private final DefaultEventLoop loop = new DefaultEventLoop();
     private final AtomicLong nanos = new AtomicLong();
-    private final PeerContactTimes sightings = new PeerContactTimes(nanos::get);
+    private final PeerContactTimes contacts = new PeerContactTimes(nanos::get);
     private final Peers peers = new Peers();
 
     @AfterEach
@@ -67,7 +67,7 @@ class PeerProbesTest {
         start(3);
         Await.until("both were asked", () -> peers.asked.containsAll(Set.of(id(6), id(9))));
         nanos.set(TimeUnit.SECONDS.toNanos(5));
-        Await.until("six answered anew", () -> report(6).getSilentMillis() == 0);
+        Await.until("six answered again", () -> report(6).getSilentMillis() == 0);
 
         assertThat(report(9).getSilentMillis()).isEqualTo(5_000);
         assertThat(report(9).hasAskedMillis()).isFalse();
@@ -96,7 +96,7 @@ class PeerProbesTest {
 
     @Test
     void notesWhoAsks() {
-        sightings.asked(id(2));
+        contacts.asked(id(2));
         nanos.set(TimeUnit.MILLISECONDS.toNanos(1_500));
 
         assertThat(report(2).getAskedMillis()).isEqualTo(1_500);
@@ -114,13 +114,13 @@ class PeerProbesTest {
                             return map;
                         },
                         peers,
-                        sightings,
+                        contacts,
                         loop)
                 .start();
     }
 
     private PeerReport report(int number) {
-        return sightings.reports().stream()
+        return contacts.reports().stream()
                 .filter(report -> report.getServerId() == number)
                 .findFirst()
                 .orElse(PeerReport.newBuilder().setSilentMillis(-1).build());

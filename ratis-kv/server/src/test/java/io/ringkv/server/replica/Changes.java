@@ -19,12 +19,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * What a manager does about the replicas of shards, in short, for tests: gives an instruction again and again until reports
- * show that it was obeyed. Every change has the next replica epoch, which is its operation's number too.
+ * A minimal manager for tests: repeats an instruction until reports show that it was executed. Every change uses the
+ * next replica epoch, which is also its operation number.
  */
 final class Changes {
     private static final long MANAGER_TERM = 1;
-    /** Of the looks at the reports, one in so many gives the instruction once more. */
+    /** The instruction is repeated once per this many polls of the reports. */
     private static final int LOOKS_PER_INSTRUCTION = 20;
 
     private final Hosts hosts;
@@ -108,12 +108,12 @@ final class Changes {
 
     // ---- Until it is done.
 
-    /** Report of whoever leads and is ready. */
+    /** The report of the ready leader. */
     ReplicaReport leaderReport() {
         return hosts.report(hosts.numberOf(hosts.awaitLeader(shard)), shard);
     }
 
-    /** Gives an instruction to whoever leads until the leader's report shows what is wanted; returns that. */
+    /** Repeats an instruction to the current leader until its report matches, and returns that report. */
     ReplicaReport awaitLeading(String what, Instruction instruction, Predicate<ReplicaReport> wanted) {
         ReplicaReport[] shown = new ReplicaReport[1];
         repeat(what, () -> hosts.host(hosts.numberOf(hosts.awaitLeader(shard))).obey(MANAGER_TERM, instruction), () -> {
@@ -132,7 +132,9 @@ final class Changes {
                 () -> wanted.test(hosts.report(number, shard)));
     }
 
-    /** Gives an instruction now and then, as a manager does, because one that comes while other work is done is left. */
+    /**
+     * Repeats an instruction periodically, as a manager does, because one that arrives during other work is dropped.
+     */
     static void repeat(String what, Runnable instruct, BooleanSupplier done) {
         int[] looks = new int[1];
         Hosts.await(what, () -> {

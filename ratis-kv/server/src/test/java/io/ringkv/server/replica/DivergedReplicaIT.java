@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A replica whose state is not that of the others gives up what it has, when it is told so and it is true. */
+/** A diverged replica discards its data when instructed to, provided that it really has the wrong digest. */
 class DivergedReplicaIT {
     @TempDir
     private Path root;
@@ -52,7 +52,7 @@ class DivergedReplicaIT {
     }
 
     @Test
-    void givesUpWhatIsWrongAndIsMadeAnew() {
+    void discardsADivergedReplicaAndRebuildsIt() {
         hosts.put(1, "a", "1");
         DigestAt present = awaitAgreement(3);
         int leading = hosts.numberOf(hosts.awaitLeader(1));
@@ -83,7 +83,7 @@ class DivergedReplicaIT {
                 .build();
     }
 
-    /** Waits until all report the same index, and what they say then; equal it must be at once. */
+    /** Waits until all replicas report the same index and returns their digests, which must then be equal. */
     private DigestAt awaitAgreement(int count) {
         DigestAt[] agreed = new DigestAt[1];
         await("all at one index", () -> {

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A member whose files hold less than it acknowledged, though nothing in them looks damaged. The fear: it takes part as before,
- * and an entry is lost, or a second leader elected, with its vote.
+ * A member whose files hold less than it acknowledged, though nothing in them looks damaged. Guards against: it takes
+ * part as before, and an entry is lost, or a second leader elected, with its vote.
  */
 class ForgetfulReplicaIT {
     private static final int KEPT_BYTES = 600;
@@ -117,7 +117,7 @@ class ForgetfulReplicaIT {
         awaitLoss(leader, "were acknowledged");
     }
 
-    /** The fear: its term is raised first, and then a later leader may have removed what it had acknowledged. */
+    /** Guards against: its term is raised first, and then a later leader may have removed what it had acknowledged. */
     @Test
     void isLostWhenItsHostCrashesAndTheLastEntryItAcknowledgedIsGone() throws IOException {
         int follower = follower();
@@ -156,8 +156,8 @@ class ForgetfulReplicaIT {
     }
 
     /**
-     * The fear: the beginning of the log that it was sent so far names its server, for a replica that was deleted; it votes by that,
-     * and elects one that was replaced long ago.
+     * Guards against: the beginning of the log that it was sent so far names its server, for a replica that was
+     * deleted; it votes by that, and elects one that was replaced long ago.
      */
     @Test
     void isLostWhenAllItHasOfTheLogIsAboutAReplicaThatItsServerHadBefore() throws IOException {

@@ -251,7 +251,7 @@ public final class Hosts implements AutoCloseable {
                 .getKey();
     }
 
-    /** Puts through whoever leads; tries again while that changes. */
+    /** Puts through the current leader, retrying while leadership changes. */
     void put(int shard, String key, String value) {
         await(key + " to be put", () -> {
             try {
@@ -356,7 +356,7 @@ public final class Hosts implements AutoCloseable {
         Await.until(what, condition);
     }
 
-    /** Stops all that run, in good order. */
+    /** Stops all running hosts gracefully. */
     void stopAll() {
         endAll(RatisReplicaHost::close);
     }

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The server ends between any two durable steps of making a replica that joins, of deleting one, or of making the first replica
- * of a shard's new life out of one of the former.
+ * Kills the server between any two durable steps of preparing a joining replica, deleting a replica, or recovering a
+ * shard into a new incarnation.
  */
 class InterruptedChangesIT {
     private static final long FLOOR = 9;
@@ -142,7 +142,7 @@ class InterruptedChangesIT {
     }
 
     @Test
-    void finishesACleaningWhereverItWasInterrupted() {
+    void finishesADeletionWhereverItWasInterrupted() {
         EnumSet<Step> steps = EnumSet.range(Step.REMOVED_IN_LEDGER, Step.STORE_DELETED);
         start();
         for (Step step : steps) {
@@ -158,7 +158,7 @@ class InterruptedChangesIT {
             assertThat(hosts.replica(1, shard)).isNull();
             assertThat(directory(shard).exists()).isFalse();
             assertThat(store(shard)).doesNotExist();
-            // It can be made anew, blank but for its floor.
+            // It can be rebuilt, blank but for its floor.
             changes(shard).awaitAt(1, "the preparation", changes(shard).preparation(3, FLOOR), Changes::isPrepared);
             assertThat(report(shard).getTerm()).isEqualTo(FLOOR);
             assertThat(hosts.read(1, shard, "a")).isNull();
@@ -189,7 +189,7 @@ class InterruptedChangesIT {
                 assertThat(stateOf(newGroup(shard))).isEqualTo(LedgerState.LEDGER_STATE_PREPARED);
             }
             Changes.repeat(
-                    "the new life of shard " + shard,
+                    "the new incarnation of shard " + shard,
                     () -> hosts.host(1).obey(1, recovery(shard)),
                     () -> isRunning(newGroup(shard)));
             hosts.awaitValue(1, shard, "a", "of the former life");
@@ -197,7 +197,7 @@ class InterruptedChangesIT {
             assertThat(stateOf(group(shard))).isEqualTo(LedgerState.LEDGER_STATE_REMOVED);
             assertThat(directory(shard).exists()).isFalse();
             assertThat(hosts.data(1).resolve("quarantine").resolve(group(shard).toString()))
-                    .as("after %s the former log is kept for people", step)
+                    .as("after %s the former log is kept for inspection", step)
                     .isDirectory();
         }
 
@@ -242,7 +242,7 @@ class InterruptedChangesIT {
     }
 
     @Test
-    void finishesACleaningThatFailedWithoutARestart() {
+    void finishesAFailedDeletionWithoutARestart() {
         start();
         hosts.create(1, 1);
         interruption = (group, step) -> {
@@ -268,9 +268,9 @@ class InterruptedChangesIT {
         assertThat(store(1)).doesNotExist();
     }
 
-    /** The fear: servers return after a recovery with loss, and delete the only copies of what was lost. */
+    /** Guards against: servers return after a recovery with loss, and delete the only copies of what was lost. */
     @Test
-    void keepsTheLogOfAFormerIncarnationForPeople() {
+    void keepsTheLogOfAFormerIncarnationForInspection() {
         start();
         hosts.create(1, 1);
         hosts.put(1, "a", "1");
@@ -334,7 +334,7 @@ class InterruptedChangesIT {
     }
 
     @Test
-    void isLostWhenItsHostStopsInDisorderWhileItJoins() {
+    void isLostAfterAnUncleanHostShutdownWhileItJoins() {
         hosts.start(1);
         changes.awaitAt(1, "the preparation", changes.preparation(2, FLOOR), Changes::isPrepared);
         hosts.kill(1);
@@ -346,7 +346,7 @@ class InterruptedChangesIT {
     }
 
     @Test
-    void remembersACleaningThatOvertookItsPreparation() {
+    void remembersADeletionThatOvertookItsPreparation() {
         hosts.start(1);
         hosts.tell(1, 1, changes.cleaning(3, 1_000, 2, 3));
         await("the note", () -> hosts.report(1, 1).getLedgerState() == LedgerState.LEDGER_STATE_REMOVED);
@@ -363,7 +363,7 @@ class InterruptedChangesIT {
     }
 
     @Test
-    void cleansAReplicaThatCannotBeOpened() throws IOException {
+    void deletesAReplicaThatCannotBeOpened() throws IOException {
         hosts.start(1);
         hosts.create(1, 1);
         hosts.put(1, "a", "1");

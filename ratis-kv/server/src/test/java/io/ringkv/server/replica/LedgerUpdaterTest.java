@@ -50,7 +50,7 @@ class LedgerUpdaterTest {
         return LedgerUpdater.noted(entry, division, applied, FLOOR_STEP, new ServerId(SELF));
     }
 
-    /** The fear: it is opened as a voter from then on, and votes by an old log. */
+    /** Guards against: it is opened as a voter from then on, and votes by an old log. */
     @Test
     void takesNoReplicaForAMemberByConfigurationsThatMeanTheOneBeforeIt() {
         LedgerEntry entry = joining(5_000);
@@ -58,7 +58,9 @@ class LedgerUpdaterTest {
         assertThat(noted(entry, 5_001, 5_000).state()).isEqualTo(LedgerEntry.State.MEMBER);
     }
 
-    /** The fear: where the configuration lies that tells the two apart is forgotten while the log is being copied. */
+    /**
+     * Guards against: where the configuration lies that tells the two apart is forgotten while the log is being copied.
+     */
     @Test
     void notesWhatWasCommittedOnlyOfAMember() {
         LedgerEntry entry = joining(0);

@@ -11,11 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A log that cannot be written or forced ends the process. Feared: the force is tried again, succeeds because the kernel has
- * dropped what it could not write, and an entry is acknowledged that is on no disk.
+ * A log that cannot be written or forced ends the process. Guards against: the force is tried again, succeeds because
+ * the kernel has dropped what it could not write, and an entry is acknowledged that is on no disk.
  *
- * <p>That Ratis itself writes nothing after the first failure is in its sources ({@code SegmentedRaftLogWorker#run}: {@code
- * logIOException}); what it says to the state machine then is said here.
+ * <p>That Ratis itself writes nothing after the first failure is in its sources ({@code SegmentedRaftLogWorker#run}:
+ * {@code logIOException}); what it says to the state machine then is said here.
  */
 final class LogFailureIT {
     @TempDir
@@ -37,7 +37,7 @@ final class LogFailureIT {
         }
     }
 
-    /** Feared: a server that cannot note what it is told looks well, and repairs wait for it. */
+    /** Guards against: a server that cannot note what it is told looks well, and repairs wait for it. */
     @Test
     void endsTheProcessWhenTheLedgerTakesNoChangeAnyMore() throws IOException {
         try (Hosts hosts = new Hosts(root)) {

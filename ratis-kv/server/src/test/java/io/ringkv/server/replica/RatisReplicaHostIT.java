@@ -151,7 +151,7 @@ class RatisReplicaHostIT {
         hosts.closeDivision(number, 1);
         await("the quarantine", () -> hosts.count(number, "ringkv_replica_quarantined_total") == 1);
         await("the reason", () -> hosts.report(number, 1).getFailure().contains(", repeatedly"));
-        // The others go on; and so does this one after the server has been started anew.
+        // The others go on; and so does this one after the server has been restarted.
         hosts.put(1, "c", "3");
         hosts.stop(number);
         hosts.start(number);
@@ -239,7 +239,7 @@ class RatisReplicaHostIT {
         }
     }
 
-    /** The fear: memory is short for a moment, and the replica stays closed until its server is started again. */
+    /** Guards against: memory is short for a moment, and the replica stays closed until its server is started again. */
     @Test
     void opensAReplicaThatMetAMachineWithoutMemory() {
         MemoryEngines engines = new MemoryEngines();

@@ -62,7 +62,7 @@ class ReplicaChangesIT {
         }
     }
 
-    /** Instructions that a host has refused in this test, unless it was started anew. */
+    /** Instructions that a host has refused in this test, unless it was restarted. */
     private double refusedBy(int number) {
         return hosts.count(number, REFUSED) - refusedBefore[number];
     }
@@ -89,9 +89,9 @@ class ReplicaChangesIT {
                 .orElseThrow();
     }
 
-    /** Writes would wait for the dead to take over. */
+    /** Writes would wait for an unresponsive server to take over. */
     @Test
-    void doesNotHandOverToASilentVoter() {
+    void doesNotHandOverToAnUnresponsiveVoter() {
         int silent = someFollower();
         hosts.kill(silent);
         try {
@@ -133,7 +133,7 @@ class ReplicaChangesIT {
                 hosts.awaitValue(number, shard, Load.COUNTER, Long.toString(acknowledged));
             }
         }
-        // And back to where it was: what was removed is made anew.
+        // And back to where it was: what was removed is rebuilt.
         int back = IntStream.rangeClosed(1, 4)
                 .filter(number -> Arrays.stream(changes.voters()).noneMatch(voter -> voter == number))
                 .findFirst()
@@ -144,7 +144,7 @@ class ReplicaChangesIT {
     }
 
     @Test
-    void aNewVoterCopiesAYoungSnapshotInsteadOfReplayingALongLog() throws IOException {
+    void aNewVoterCopiesAFreshSnapshotInsteadOfReplayingALongLog() throws IOException {
         String large = "x".repeat(600_000);
         hosts.put(shard, "a", large);
         hosts.put(shard, "b", large);
@@ -173,7 +173,7 @@ class ReplicaChangesIT {
     }
 
     @Test
-    void obeysOnlyTheInstructionOfItsVeryFence() {
+    void executesOnlyInstructionsOfTheCurrentFence() {
         long fenced = changes.fence();
         int leading = leading();
         int other = someFollower();
@@ -211,8 +211,8 @@ class ReplicaChangesIT {
 
     @Test
     void undoesAnAdditionThatNeverEndsAndRefusesItWhenItArrivesLate() {
-        // A floor that no leader has yet: the target refuses every entry, which is a sign of life, so Ratis goes on for
-        // ever.
+        // A floor that no leader has yet: the target refuses every entry, but it does respond, so Ratis retries
+        // indefinitely.
         long fenced = changes.fence();
         long term = changes.leaderReport().getTerm();
         changes.awaitAt(4, "preparation", changes.preparation(fenced, term + 50), Changes::isPrepared);
@@ -237,7 +237,7 @@ class ReplicaChangesIT {
         for (int number = 1; number <= 4; number++) {
             hosts.tell(number, 1, changes.addition(fenced, 4, 1, 2, 3));
         }
-        await("the refusals by 4 and by whoever knows the later fence", () -> refused() >= before + 2);
+        await("the refusals by 4 and by the leader that knows the later fence", () -> refused() >= before + 2);
         hosts.tell(4, 1, changes.preparation(fenced, term));
         await("the second refusal by 4", () -> refusedBy(4) >= 2);
         assertThat(isOnDisk(4)).isFalse();

@@ -7,12 +7,12 @@ import org.junit.jupiter.api.Test;
 class ReplicaConditionTest {
     private final ReplicaCondition condition = new ReplicaCondition();
 
-    /** The fear: a disk that was full for a while costs a replica until somebody restarts its server. */
+    /** Guards against: a disk that was full for a while costs a replica until its server is restarted. */
     @Test
-    void makesAFailedStateAnewAgainAndAgain() {
+    void keepsRebuildingAFailedState() {
         for (int rebuild = 1; rebuild <= SupervisorRules.MAX_REBUILDS; rebuild++) {
             assertThat(condition.mayRebuild(7, () -> true)).isTrue();
-            openAnew();
+            reopen();
         }
         for (int round = 1; round <= 3; round++) {
             for (int tick = 1; tick < SupervisorRules.TICKS_UNTIL_NEXT_REBUILD; tick++) {
@@ -21,16 +21,16 @@ class ReplicaConditionTest {
                         .isFalse();
             }
             assertThat(condition.mayRebuild(7, () -> true)).isTrue();
-            openAnew();
+            reopen();
         }
     }
 
-    /** The fear: a replica is closed for want of space, and its shard lacks a vote that it could have had. */
+    /** Guards against: a replica is closed for lack of space, and its shard lacks a vote that it could have had. */
     @Test
     void keepsItsVoteWhileItCouldNotBeOpenedAgain() {
         for (int rebuild = 1; rebuild <= SupervisorRules.MAX_REBUILDS; rebuild++) {
             assertThat(condition.mayRebuild(7, () -> false)).as("at first").isTrue();
-            openAnew();
+            reopen();
         }
         for (int tick = 1; tick <= 2 * SupervisorRules.TICKS_UNTIL_NEXT_REBUILD; tick++) {
             assertThat(condition.mayRebuild(7, () -> false)).isFalse();
@@ -38,7 +38,7 @@ class ReplicaConditionTest {
         assertThat(condition.mayRebuild(7, () -> true)).isTrue();
     }
 
-    private void openAnew() {
+    private void reopen() {
         condition.enter(ReplicaCondition.Phase.OPENING, "");
         condition.enterOpen();
     }

@@ -51,7 +51,7 @@ class ReplicaLeadershipIT {
         }
     }
 
-    /** The fear: nobody is answered while a large snapshot is written. */
+    /** Guards against: nobody is answered while a large snapshot is written. */
     @Test
     void letsAnotherLeadWhileASnapshotHoldsItUp() {
         MemoryEngines[] engines = new MemoryEngines[4];
@@ -78,7 +78,7 @@ class ReplicaLeadershipIT {
         });
     }
 
-    /** The fear: two of three are there, and nobody may lead, as the one that was late has no entry yet. */
+    /** Guards against: two of three are there, and nobody may lead, as the one that was late has no entry yet. */
     @Test
     void letsTheVoteOfAFirstVoterCountThatWasLate() {
         hosts.startAll(3);

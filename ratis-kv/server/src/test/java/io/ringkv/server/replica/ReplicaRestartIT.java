@@ -52,7 +52,7 @@ class ReplicaRestartIT {
     }
 
     @Test
-    void findsEverythingAfterAStopInGoodOrder() {
+    void findsEverythingAfterACleanShutdown() {
         hosts.startAll(3);
         hosts.create(1, 1, 2, 3);
         hosts.create(2, 1, 2, 3);
@@ -90,7 +90,7 @@ class ReplicaRestartIT {
     }
 
     @Test
-    void raisesItsTermOnlyWhenTheHostStoppedInDisorder() throws IOException {
+    void raisesItsTermOnlyAfterAnUncleanHostShutdown() throws IOException {
         hosts.startAll(1);
         hosts.create(1, 1);
         hosts.put(1, "a", "1");
@@ -103,7 +103,7 @@ class ReplicaRestartIT {
         hosts.kill(1);
         assertThat(directory(1, 1).term()).isLessThan(term + 50);
 
-        // The host came up anew without a stop in good order.
+        // The host rebooted without a clean shutdown.
         hosts.bootId = "boot-2";
         hosts.start(1);
         hosts.put(1, "c", "3");
@@ -111,7 +111,7 @@ class ReplicaRestartIT {
         long raised = directory(1, 1).term();
         assertThat(raised).isGreaterThan(term + GroupDirectory.TERMS_AFTER_HOST_STOP);
 
-        // And now after one.
+        // And now after a clean shutdown.
         hosts.bootId = "boot-3";
         hosts.start(1);
         hosts.put(1, "d", "4");
@@ -120,7 +120,10 @@ class ReplicaRestartIT {
         assertThat(directory(1, 1).term()).isLessThan(raised + 50);
     }
 
-    /** The fear: all servers start after a power cut, files cannot be opened for a moment, and good snapshots are thrown away for it. */
+    /**
+     * Guards against: all servers start after a power cut, files cannot be opened for a moment, and good snapshots are
+     * thrown away for it.
+     */
     @Test
     void keepsSnapshotsThatCannotBeReadForAMoment() {
         hosts.schedule = new SnapshotSchedule(10, 1 << 30, 3_600_000);
@@ -142,7 +145,10 @@ class ReplicaRestartIT {
         assertThat(snapshots(1, 1)).noneMatch(name -> name.endsWith(".damaged"));
     }
 
-    /** The fear: the only snapshot lies on a bad sector, and the replica waits for it for ever although its log has everything. */
+    /**
+     * Guards against: the only snapshot lies on a bad sector, and the replica waits for it indefinitely although its
+     * log has everything.
+     */
     @Test
     void makesItsStateFromTheLogWhenNoSnapshotCanBeRead() {
         hosts.schedule = new SnapshotSchedule(10, 1 << 30, 3_600_000);
@@ -292,7 +298,7 @@ class ReplicaRestartIT {
     }
 
     @Test
-    void setsAsideADirectoryNobodyKnows() throws IOException {
+    void quarantinesAnUnknownDirectory() throws IOException {
         hosts.startAll(1);
         hosts.create(1, 1);
         hosts.stop(1);

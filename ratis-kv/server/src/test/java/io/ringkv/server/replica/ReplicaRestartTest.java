@@ -63,7 +63,9 @@ final class ReplicaRestartTest {
         assertThat(found()).isEqualTo(RestartRules.Found.NO_TERM_AND_VOTE);
     }
 
-    /** The fear: the server was killed while it deleted a replica, and a store of gigabytes stays for ever. */
+    /**
+     * Guards against: the server was killed while it deleted a replica, and a store of gigabytes stays indefinitely.
+     */
     @Test
     void knowsWhatIsLeftOfReplicasThatAreGone() throws IOException {
         ReplicaPaths paths = new ReplicaPaths(storage);
@@ -75,7 +77,7 @@ final class ReplicaRestartTest {
         assertThat(paths.leftovers(List.of(GROUP))).containsExactly(unfinished);
     }
 
-    /** The fear: after a power cut one damaged log keeps a server, and all its other replicas, from starting. */
+    /** Guards against: after a power cut one damaged log keeps a server, and all its other replicas, from starting. */
     @Test
     void aDamagedLogIsALossOfItsReplicaOnly() throws IOException {
         Files.writeString(file, WHOLE);

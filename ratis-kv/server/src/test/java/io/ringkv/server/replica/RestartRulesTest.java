@@ -29,20 +29,20 @@ class RestartRulesTest {
         "REMOVED, COMPLETE, false, DISCARD",
         "REMOVED, NO_TERM_AND_VOTE, true, DISCARD",
         "LOST, NOTHING, true, NOTHING",
-        "LOST, COMPLETE, false, SET_ASIDE",
-        "LOST, NO_TERM_AND_VOTE, false, SET_ASIDE",
+        "LOST, COMPLETE, false, QUARANTINE",
+        "LOST, NO_TERM_AND_VOTE, false, QUARANTINE",
         "JOINING, COMPLETE, false, OPEN",
         "JOINING, COMPLETE, true, LOSE",
         "JOINING, NOTHING, false, LOSE",
         "JOINING, NO_TERM_AND_VOTE, false, LOSE",
         "JOINING, NOTHING, true, LOSE",
     })
-    void decides(LedgerEntry.State state, RestartRules.Found found, boolean disorder, RestartRules.Action action) {
-        assertThat(RestartRules.decide(state, found, disorder)).isEqualTo(action);
+    void decides(LedgerEntry.State state, RestartRules.Found found, boolean unclean, RestartRules.Action action) {
+        assertThat(RestartRules.decide(state, found, unclean)).isEqualTo(action);
     }
 
     @Test
-    void setsAsideWhatTheLedgerDoesNotKnow() {
+    void quarantinesWhatTheLedgerDoesNotKnow() {
         assertThat(RestartRules.orphan(RestartRules.Found.COMPLETE)).isEqualTo(RestartRules.Action.QUARANTINE);
         assertThat(RestartRules.orphan(RestartRules.Found.NOTHING)).isEqualTo(RestartRules.Action.NOTHING);
     }
@@ -61,9 +61,9 @@ class RestartRulesTest {
         "'', false, '', true",
         "'', true, '', false",
     })
-    void knowsWhetherTheHostStoppedInDisorder(String before, boolean inOrder, String now, boolean disorder) {
-        Ledger ledger = new Ledger(0, before, inOrder, new TreeMap<>());
-        assertThat(ledger.hadUncleanShutdown(now)).isEqualTo(disorder);
+    void detectsAnUncleanShutdown(String before, boolean clean, String now, boolean unclean) {
+        Ledger ledger = new Ledger(0, before, clean, new TreeMap<>());
+        assertThat(ledger.hadUncleanShutdown(now)).isEqualTo(unclean);
     }
 
     @ParameterizedTest
@@ -81,7 +81,9 @@ class RestartRulesTest {
                 .isEqualTo(all);
     }
 
-    /** The fear: a replica that could not be opened for a minute, as its disk was full, stays closed for ever. */
+    /**
+     * Guards against: a replica that could not be opened for a minute, as its disk was full, stays closed indefinitely.
+     */
     @ParameterizedTest
     @CsvSource({"1, 5", "2, 10", "6, 160", "7, 320", "8, 320", "1000000, 320"})
     void triesAgainAndAgainToOpenAReplica(int tries, int ticks) {

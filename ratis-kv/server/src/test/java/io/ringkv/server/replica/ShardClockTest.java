@@ -29,7 +29,7 @@ class ShardClockTest {
     }
 
     @Test
-    void losesNothingHoweverOftenItIsLookedAt() {
+    void losesNothingHoweverOftenItIsRead() {
         AtomicLong clock = new AtomicLong();
         ShardClock time = new ShardClock(0, clock::get);
         for (int i = 0; i < 30_000; i++) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 /** Bytes that a hostile client smuggled into the log must come to a refusal, the same everywhere, never to a crash. */
 class HostileBodiesTest {
-    /** So many times the rounds of a build. */
+    /** Multiplier for the number of rounds. */
     private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
     private static final LogOperationType[] TYPES = {

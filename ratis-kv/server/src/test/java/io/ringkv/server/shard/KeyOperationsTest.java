@@ -40,7 +40,7 @@ class KeyOperationsTest {
     }
 
     @Test
-    void recreatedKeyStartsAnew() {
+    void recreatedKeyStartsAtVersionOne() {
         assertOutcome(put("a", "1"), ErrorCode.OK, 2, 1);
         assertOutcome(delete("a"), ErrorCode.OK, 3, 1);
         assertOutcome(put("a", "2"), ErrorCode.OK, 4, 1);
@@ -125,7 +125,10 @@ class KeyOperationsTest {
         assertThat(outcome.current()).isEqualTo(expected.toByteArray());
     }
 
-    /** The fear: an entry of many refused conditions on one large value fills the heap of every replica, at each restart again. */
+    /**
+     * Guards against: an entry of many refused conditions on one large value fills the heap of every replica, at each
+     * restart again.
+     */
     @Test
     void refusalsOfOneEntryCarryNoMoreThanALimit() {
         int length = 1 << 20;

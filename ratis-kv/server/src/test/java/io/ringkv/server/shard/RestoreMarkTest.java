@@ -8,7 +8,7 @@ import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.RestoreMarkOp;
 import org.junit.jupiter.api.Test;
 
-/** A new life of a shard keeps its records, and nothing that was promised about the former one. */
+/** A new incarnation of a shard keeps its records, but none of the previous incarnation's sessions. */
 final class RestoreMarkTest {
 
     @Test
@@ -35,7 +35,10 @@ final class RestoreMarkTest {
                 .isEqualTo(ErrorCode.SESSION_EXPIRED);
     }
 
-    /** Feared: a revision that somebody read of a lost write is given to another one, and a compare-and-set goes through. */
+    /**
+     * Guards against: a revision that a client read of a lost write is given to another one, and a compare-and-set goes
+     * through.
+     */
     @Test
     void givesNoRevisionBelowItsFloorAgain() {
         ShardFixture shard = ShardFixture.created();
@@ -48,7 +51,7 @@ final class RestoreMarkTest {
     }
 
     @Test
-    void refusesRequestsOfTheFormerLife() {
+    void refusesRequestsOfTheFormerIncarnation() {
         ShardFixture shard = ShardFixture.created();
         shard.control(LogOperationType.RESTORE_MARK, mark(2, 9, 1_000)).apply();
 

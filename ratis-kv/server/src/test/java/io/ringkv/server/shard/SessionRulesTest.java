@@ -18,7 +18,7 @@ import io.ringkv.server.log.LogOperationType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Exactly-once writes, rule by rule. Feared: a write applied twice, or an applied write called refused. */
+/** Exactly-once writes, rule by rule. Guards against: a write applied twice, or an applied write called refused. */
 class SessionRulesTest {
 
     private final ShardFixture shard = ShardFixture.created();

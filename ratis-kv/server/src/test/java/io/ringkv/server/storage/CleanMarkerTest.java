@@ -43,7 +43,7 @@ class CleanMarkerTest {
     }
 
     @Test
-    void belongsToOneLifeOfOneShard() {
+    void belongsToOneIncarnationOfOneShard() {
         assertThat(marker.isOf(ShardFixture.SHARD, 1)).isTrue();
         assertThat(marker.isOf(ShardFixture.SHARD, 2)).isFalse();
         assertThat(marker.isOf(new ShardId(99), 1)).isFalse();

@@ -15,7 +15,7 @@ class ReplicaDirectoryTest {
     @TempDir
     private Path root;
 
-    /** The fear: a bad sector in a file that can be made anew keeps the replica closed for ever. */
+    /** Guards against: a bad sector in a file that can be rebuilt keeps the replica closed indefinitely. */
     @Test
     void takesAStoreThatCannotBeReadForChanged() throws IOException {
         ReplicaDirectory directory = ReplicaDirectory.open(root);

@@ -6,8 +6,7 @@ import java.util.Arrays;
 /**
  * A growing array that protobuf fields are written into, without message objects in between.
  *
- * <p>Sizes of nested messages are computed before they are written, by the static methods. Not safe for use by several
- * threads.
+ * <p>Sizes of nested messages are computed before they are written, by the static methods. Not thread-safe.
  */
 public final class WireBuffer {
     private static final int MIN_BYTES = 512;

@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentMap;
  * {@link #sweep} must be called every few hundred milliseconds.
  */
 public final class RevisionWaits {
-    /** Most reads that wait at one replica. */
+    /** Maximum number of reads that wait at one replica. */
     private static final int WAITERS_MAX = 10_000;
 
     private static final long NANOS_PER_MILLI = 1_000_000;

@@ -190,7 +190,7 @@ final class MapDbStore implements ShardStore {
         return new StoreException(doing + " the store " + file + " failed: " + cause.getMessage(), cause);
     }
 
-    /** Walks over the tree and fetches big records from beside it. */
+    /** Iterates over the tree and fetches big records from beside it. */
     private final class TreeCursor implements StoreCursor {
         private final Iterator<? extends Map.Entry<byte[], Object>> entries;
         private byte[] key = new byte[0];

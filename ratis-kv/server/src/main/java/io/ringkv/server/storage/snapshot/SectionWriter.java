@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.zip.CRC32C;
 
-/** Writes sections as runs of checksummed chunks. Items are never split between chunks. One thread. */
+/** Writes sections as runs of checksummed chunks. Items are never split between chunks. Not thread-safe. */
 final class SectionWriter {
 
     /** The file is fsynced incrementally: one large fsync would delay the Raft logs on the same disk. */

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
 
 class FrameReaderTest {
-    /** So many times the rounds of a build. */
+    /** Multiplier for the number of rounds. */
     private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
-    /** Others in each build; a failure names its own. */
+    /** Differs in each build; a failure reports the seed. */
     private static final long FIRST_SEED = Long.getLong("ringkv.seed", System.nanoTime());
 
     @RepeatedTest(40)

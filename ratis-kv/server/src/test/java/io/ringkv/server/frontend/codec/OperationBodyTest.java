@@ -56,7 +56,7 @@ class OperationBodyTest {
         assertThat(keysOf(body)).containsExactly(text("a"), text("bb"), text("ccc"), text("d"));
     }
 
-    /** Whatever is let in must be what protobuf reads too, nothing more and nothing less: replicas will. */
+    /** Whatever is admitted must be what protobuf reads too, nothing more and nothing less: replicas will. */
     @RepeatedTest(40)
     void letsNothingInThatProtobufWouldReadInAnotherWay(RepetitionInfo repetition) throws Exception {
         long seed = repetition.getCurrentRepetition();

@@ -14,9 +14,9 @@ class FenceQuorumCheckTest {
 
     private final FenceQuorumCheck spread = new FenceQuorumCheck();
 
-    /** The fear: 3 is removed, and 2, whose disk hangs, is needed for every write from then on. */
+    /** Guards against: 3 is removed, and 2, whose disk hangs, is needed for every write from then on. */
     @Test
-    void waitsForWhoAnswersAndTakesNothing() {
+    void waitsForAVoterThatRespondsButAppendsNothing() {
         assertThat(hasQuorum(7, 100, Set.of(1L, 2L), 99, 100)).isFalse();
         assertThat(hasQuorum(7, 5_000, Set.of(1L, 2L), 99, 5_000)).isFalse();
 
@@ -31,7 +31,7 @@ class FenceQuorumCheckTest {
     }
 
     @Test
-    void beginsAnewWithEachRemoval() {
+    void resetsWithEachRemoval() {
         assertThat(hasQuorum(7, 100, Set.of(1L, 2L), 99, 100)).isFalse();
         assertThat(hasQuorum(9, 200, Set.of(1L, 2L), 150, 200)).isFalse();
     }

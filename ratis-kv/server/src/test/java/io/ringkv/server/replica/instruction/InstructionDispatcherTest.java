@@ -20,7 +20,7 @@ final class InstructionDispatcherTest {
             .setCreate(CreateReplica.getDefaultInstance())
             .build();
 
-    /** The fear: memory is short for a moment, and no instruction about the group is ever obeyed again. */
+    /** Guards against: memory is short for a moment, and no instruction about the group is ever executed again. */
     @Test
     void obeysTheNextInstructionAfterOneThatMetAnError(@TempDir Path directory) {
         AtomicInteger tries = new AtomicInteger();
@@ -30,37 +30,37 @@ final class InstructionDispatcherTest {
             }
             return InstructionAction.EXECUTED;
         };
-        InstructionDispatcher desk = deskOf(directory, action);
+        InstructionDispatcher dispatcher = dispatcherOf(directory, action);
 
-        desk.obey(1, CREATION);
-        desk.obey(1, CREATION);
+        dispatcher.obey(1, CREATION);
+        dispatcher.obey(1, CREATION);
 
         assertThat(tries).hasValue(2);
     }
 
-    /** The fear: two instructions about one group are obeyed at once, each on what it saw before the other. */
+    /** Guards against: two instructions about one group are executed at once, each on what it saw before the other. */
     @Test
     void dropsAnInstructionUntilTheLastOneOfItsGroupIsSettled(@TempDir Path directory) {
         CompletableFuture<Boolean> first = new CompletableFuture<>();
         AtomicInteger tries = new AtomicInteger();
-        InstructionDispatcher desk =
-                deskOf(directory, order -> tries.incrementAndGet() == 1 ? first : InstructionAction.EXECUTED);
+        InstructionDispatcher dispatcher =
+                dispatcherOf(directory, order -> tries.incrementAndGet() == 1 ? first : InstructionAction.EXECUTED);
         Instruction ofAnotherGroup = Hosts.instruction(2, 1)
                 .setCreate(CreateReplica.getDefaultInstance())
                 .build();
 
-        assertThat(desk.obey(1, CREATION)).isTrue();
-        assertThat(desk.obey(1, CREATION)).isFalse();
+        assertThat(dispatcher.obey(1, CREATION)).isTrue();
+        assertThat(dispatcher.obey(1, CREATION)).isFalse();
         assertThat(tries).hasValue(1);
-        assertThat(desk.obey(1, ofAnotherGroup)).isTrue();
+        assertThat(dispatcher.obey(1, ofAnotherGroup)).isTrue();
 
         first.complete(true);
 
-        assertThat(desk.obey(1, CREATION)).isTrue();
+        assertThat(dispatcher.obey(1, CREATION)).isTrue();
         assertThat(tries).hasValue(3);
     }
 
-    private static InstructionDispatcher deskOf(Path directory, InstructionAction creation) {
+    private static InstructionDispatcher dispatcherOf(Path directory, InstructionAction creation) {
         ReplicaLedger ledger = ReplicaLedger.open(directory.resolve("ledger"), true);
         return new InstructionDispatcher(
                 ledger,

@@ -15,7 +15,7 @@ class ReplicaLifecycleRulesTest {
         // Known as, at epoch; epoch and term floor of the instruction.
         "        , 0, 5, 3, OBEY",
         "        , 0, 5, 0, REFUSE",
-        // Interrupted before it was opened: made anew, also by the same instruction.
+        // Interrupted before it was opened: rebuilt, also by the same instruction.
         "PREPARED, 5, 5, 3, OBEY",
         "PREPARED, 5, 6, 3, OBEY",
         "PREPARED, 5, 4, 3, STALE",

@@ -93,7 +93,7 @@ class VoterRulesTest {
     }
 
     @Test
-    void leavesEverythingToWhoeverLeads() {
+    void leavesEverythingToTheLeader() {
         Situation follower = new Situation(false, 0, 0, 0, Set.of(), false, 0, Set.of());
         assertThat(kind(follower, add(4, "1 2 3"))).isEqualTo(Verdict.Kind.WAIT);
         assertThat(kind(follower, remove(3, "1 2 3"))).isEqualTo(Verdict.Kind.WAIT);

@@ -46,8 +46,8 @@ class LedgerCodecTest {
     }
 
     @Test
-    void readsTheFirstFormatForEver() throws LedgerDamagedException {
-        // Written by the first release: manager term 9, boot id "boot-1", stopped in order, one member.
+    void stillReadsTheFirstFormat() throws LedgerDamagedException {
+        // Written by the first release: manager term 9, boot id "boot-1", stopped cleanly, one member.
         String golden = "524b4c47000100010000000000000009" + "0006626f6f742d31" + "00000001" + "0000000200000002"
                 + "00000000000000110000000000000002" + "02" + "00000001" + "0000000000000005" + "0000000000000003"
                 + "ffffffffffffffff" + "000000000000004d" + "0000000000000004" + "00000000000004d2" + "0000"

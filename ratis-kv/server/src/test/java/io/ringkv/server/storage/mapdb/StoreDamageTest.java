@@ -36,7 +36,7 @@ final class StoreDamageTest {
         assertThat(damage(SEEDS, SEEDS + SOAK_SEEDS)).isGreaterThan(SOAK_SEEDS / 4);
     }
 
-    /** The feared failure is that of the whole process, with all other replicas in it. */
+    /** Guards against a crash of the whole process, with all other replicas in it. */
     @Test
     void livesOnWhenTheFileIsCutWhileItIsMapped() throws IOException {
         for (long seed = 0; seed < 20; seed++) {

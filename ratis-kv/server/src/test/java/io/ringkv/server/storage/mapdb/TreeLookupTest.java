@@ -11,7 +11,7 @@ import org.mapdb.DB;
 import org.mapdb.DBMaker;
 import org.mapdb.StoreBinary;
 
-/** The own look-up must find what MapDB finds, in trees of any shape. */
+/** The custom lookup must find what MapDB finds, in trees of any shape. */
 class TreeLookupTest {
 
     @TempDir

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Invariant: a snapshot gives back exactly what was put in, or nothing at all. */
 class SnapshotFileTest {
-    /** So many times the rounds of a build. */
+    /** Multiplier for the number of rounds. */
     private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
     @TempDir
