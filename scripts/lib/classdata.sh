@@ -1,10 +1,10 @@
-# Lets JVMs start from an archive of loaded classes (class data sharing): starting takes about a third less time, and a
-# cluster on one machine about half. To be sourced, after toolchain_for_running.
+# Starts JVMs from a class data sharing archive, which cuts the startup time of a process by about a third, and that of
+# a cluster on one machine by about half. Source this file after toolchain_for_running.
 # shellcheck shell=bash
 
-# Sets CLASS_DATA to options for the JVM: those that use the archive of this distribution for this Java, if there is one.
-# The JVM itself checks that the archive fits and does without it otherwise. What it has to say about that, and all its
-# other warnings, would go to standard output, which is for data.
+# Sets CLASS_DATA to the JVM options that use this distribution's archive for this Java, if there is one. The JVM
+# verifies the archive and ignores one that does not match. Its warnings are silenced or sent to standard error, because
+# standard output is for data.
 class_data() { # distribution, yes to make an archive that is missing
   local archive=$1/cds/${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.jsa
   CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds=off,cds+dynamic=off:stderr')
@@ -15,17 +15,17 @@ class_data() { # distribution, yes to make an archive that is missing
   [ ! -f "$archive" ] || CLASS_DATA+=(-Xshare:auto "-XX:SharedArchiveFile=$archive")
 }
 
-# Makes the archive from a small cluster's life. That it fails is no reason to fail; it is not tried twice.
+# Creates the archive by running a small cluster. A failure is not fatal, and is not retried.
 class_data_make() { # distribution, archive
   mkdir -p "$1/cds" 2>/dev/null && [ -w "$1/cds" ] || return 0
   (
-    # Whoever comes second goes without.
+    # A second process that gets here at the same time starts without the archive.
     ! command -v flock >/dev/null 2>&1 || flock -n 7 || exit 0
     [ ! -f "$2" ] || exit 0
-    toolchain_say "preparing faster starts (once) ..."
+    toolchain_say "creating the class data archive for faster startup (once) ..."
     limit=()
     ! command -v timeout >/dev/null 2>&1 || limit=(timeout 120)
-    # What is left of an attempt that was broken off.
+    # Left over from an interrupted attempt.
     rm -f "$2".[0-9]*
     new=$2.$$
     # shellcheck disable=SC2086

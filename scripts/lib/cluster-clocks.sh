@@ -1,5 +1,5 @@
-# A clock for each process of a cluster, that can be set wrong: libfaketime. To be sourced after cluster-layout.sh; uses dir,
-# say and fail of scripts/cluster.
+# Gives each process of a cluster its own adjustable wall clock, using libfaketime. Source this file after
+# cluster-layout.sh; it uses dir, say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
@@ -11,30 +11,30 @@ clock_library() {
   done
 }
 
-# Says why this machine cannot have such clocks, and fails.
+# Fails with the reason if this machine does not support --clocks.
 clocks_usable() {
-  [ -n "$(clock_library)" ] || { say "clocks of their own need libfaketime (scripts/faults/install)"; return 1; }
+  [ -n "$(clock_library)" ] || { say "--clocks needs libfaketime (scripts/faults/install)"; return 1; }
 }
 
-# Adds to `preloaded` and `told` what makes a process go by its own clock. The clock that only ever goes on stays right.
-# Without the last setting libfaketime takes that clock for another one where the JVM waits, and waits end at once.
+# Adds to `preloaded` and `process_env` what gives a process its own wall clock. The monotonic clock stays correct.
+# Without the last variable libfaketime mistakes the clock of the JVM's timed waits, and they return immediately.
 clock_of() { # process
   [ "$s_clocks" = yes ] || return 0
   [ -f "$dir/$1/clock" ] || echo +0 >"$dir/$1/clock"
   preloaded+=${preloaded:+:}$(clock_library)
-  told+=("FAKETIME_TIMESTAMP_FILE=$dir/$1/clock" FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC=1
+  process_env+=("FAKETIME_TIMESTAMP_FILE=$dir/$1/clock" FAKETIME_CACHE_DURATION=1 FAKETIME_DONT_FAKE_MONOTONIC=1
     FAKETIME_FORCE_MONOTONIC_FIX=0)
 }
 
-# Clocks show this much more or less, such as +3600 or -60, in seconds, or run at another rate, such as x2.
+# Shifts clocks by a number of seconds, such as +3600 or -60, or runs them at another rate, such as x2.
 set_clocks() { # how, processes
-  [ "$s_clocks" = yes ] || fail "$command is for a cluster that was made with --clocks" 2
+  [ "$s_clocks" = yes ] || fail "$command needs a cluster that was created with --clocks" 2
   local how=$1 id rate=''
   shift
   case "$how" in
     [+-][0-9]*) ;;
     x[0-9]*) rate=${how#x} ;;
-    *) fail "clock wants seconds such as +3600 or -60, or a rate such as x2, got '$how'" 2 ;;
+    *) fail "clock needs seconds such as +3600 or -60, or a rate such as x2, got '$how'" 2 ;;
   esac
   for id in "$@"; do
     end_rate "$id"
@@ -54,8 +54,8 @@ write_clock() { # process, seconds
   mv "$dir/$1/clock.new" "$dir/$1/clock"
 }
 
-# Sets a clock on a little again and again, until the rate is ended or the process is gone. libfaketime has rates of its own, but
-# with them some threads of the JVM wait for minutes: it takes the clock by which they wait for one that it has changed.
+# Emulates a rate by shifting the clock in small steps, until the rate is reset or the process exits. With libfaketime's
+# own rates some JVM threads wait for minutes, because it treats the clock of their timed waits as a faked one.
 run_at() { # process, rate
   local whole=${2%%.*} part=${2#"${2%%.*}"} begin more sign
   part=${part#.}000
@@ -73,7 +73,7 @@ end_rate() { # process
   local pid tries
   { read -r pid <"$dir/$1/clock.rate"; } 2>/dev/null || return 0
   rm -f "$dir/$1/clock.rate"
-  # What it is about to write would count after what is written next.
+  # Wait for the background loop, whose last write could overwrite the next setting.
   for ((tries = 0; tries < 100; tries++)); do
     kill -0 "$pid" 2>/dev/null || return 0
     sleep 0.05

@@ -1,28 +1,28 @@
-# A disk for each process of a cluster: an ext4 image of its own, so that it can be full, and lose its power. Linux, as root.
-# To be sourced after cluster-layout.sh; uses dir, say and fail of scripts/cluster.
+# Gives each process of a cluster its own ext4 image, which can fill up or lose power. Linux, as root. Source this file
+# after cluster-layout.sh; it uses dir, say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
-# Sparse: takes what is written to it.
+# The image is sparse.
 DISK_SIZE=1G
 
-# Where a process keeps its data: on its disk, if it has one. Beside it is room for what fills the disk.
+# The data directory of a process: on its disk, if it has one. The files that fill the disk are next to it.
 data_of() { # process
   if [ "${s_disks:-}" = yes ]; then echo "$dir/$1/disk/data"; else echo "$dir/$1/data"; fi
 }
 
-# Says why this machine cannot have such disks, and fails.
+# Fails with the reason if this machine does not support --disks.
 disks_usable() {
   local tool place result=0
-  [ "$(uname -s)" = Linux ] || { say "disks of their own are for Linux"; return 1; }
-  [ "$(id -u)" = 0 ] || { say "disks of their own need root"; return 1; }
+  [ "$(uname -s)" = Linux ] || { say "--disks needs Linux"; return 1; }
+  [ "$(id -u)" = 0 ] || { say "--disks needs root"; return 1; }
   for tool in mkfs.ext4 mount umount losetup perl fallocate truncate mountpoint df; do
-    command -v "$tool" >/dev/null 2>&1 || { say "disks of their own need the program $tool (scripts/faults/install)"; return 1; }
+    command -v "$tool" >/dev/null 2>&1 || { say "--disks needs the program $tool (scripts/faults/install)"; return 1; }
   done
   place=$(mktemp -d)
   mkdir "$place/disk"
   if ! { truncate -s 16M "$place/image" && mkfs.ext4 -q -F "$place/image" && mount -o loop "$place/image" "$place/disk"; } 2>/dev/null; then
-    say "this system permits no loop mounts"
+    say "this system does not permit loop mounts"
     result=1
   else
     cut_power "$place/disk" 2>/dev/null || { say "this file system cannot be shut down"; result=1; }
@@ -32,8 +32,8 @@ disks_usable() {
   return $result
 }
 
-# Makes the disk of a process, if it is missing, and mounts it, unless it is. With that its host has started anew, and has
-# another boot id, as after a real loss of power; unless only the disk had failed.
+# Creates and mounts the disk of a process, where necessary. A new mount simulates a reboot, so the process gets a new
+# boot id as after a real power loss, unless only the disk had failed.
 attach_disk() { # process
   [ "$s_disks" = yes ] || return 0
   if [ -e "$dir/$1/disk.failed" ]; then
@@ -66,14 +66,14 @@ detach_disks() { # processes that have ended
 }
 
 need_disks() { # processes whose disks must be there
-  [ "$s_disks" = yes ] || fail "$command is for a cluster that was made with --disks" 2
+  [ "$s_disks" = yes ] || fail "$command needs a cluster that was created with --disks" 2
   local id
   for id in "$@"; do
     mountpoint -q "$dir/$id/disk" || fail "$id has no disk while it is down: start it first"
   done
 }
 
-# Fills disks until so much of 100 is taken; 100 leaves nothing.
+# Fills disks up to a percentage; 100 leaves no free space.
 fill_disks() { # percent, processes
   need_number fill "$1"
   local percent=$1 id size free want
@@ -81,11 +81,11 @@ fill_disks() { # percent, processes
   need_disks "$@"
   for id in "$@"; do
     read -r size free < <(df --block-size=1 --output=size,avail "$dir/$id/disk" | tail -n 1)
-    # The last bit is for what comes after: nothing could be reserved in one piece if it were counted too.
+    # Leave the last MiB to the next step: a single allocation of all free space would fail.
     want=$((free - size * (100 - percent) / 100 - 1048576))
     [ $want -le 0 ] || fallocate -l $want "$dir/$id/disk/full" 2>/dev/null \
       || dd if=/dev/zero of="$dir/$id/disk/full" bs=64K count=$((want / 65536)) 2>/dev/null || true
-    # What is left over is taken too, whatever is written meanwhile.
+    # Take the remainder too, whatever the process writes meanwhile.
     [ "$percent" -lt 100 ] || dd if=/dev/zero of="$dir/$id/disk/full.rest" bs=4K 2>/dev/null || true
   done
 }
@@ -96,15 +96,15 @@ free_disks() { # processes
   for id in "$@"; do rm -f "$dir/$id/disk/full" "$dir/$id/disk/full.rest"; done
 }
 
-# What has not been written through to the disk is lost: the file system stops as it is, its own log included.
+# Shuts the file system down without flushing its journal, so that everything not fsynced is lost.
 cut_power() { # directory of the mount
-  # Else it would be the file system that holds the directory.
+  # Without a mount this would hit the file system that holds the directory.
   mountpoint -q "$1" || { say "no disk is mounted at $1"; return 1; }
   # EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH
   perl -e 'open(my $disk, "<", $ARGV[0]) or die "$!\n"; my $how = pack("L", 2); ioctl($disk, 0x8004587D, $how) or die "$!\n"' "$1"
 }
 
-# The power of these processes fails, at the same time.
+# Cuts the power of these processes at the same time.
 power_off() { # processes
   need_disks
   local id
@@ -114,8 +114,7 @@ power_off() { # processes
   detach_disks "$@"
 }
 
-# Whatever these processes write to disk, or read that is not in memory, is an error, until they are started again. Waits
-# until they have ended, as they must.
+# Makes every disk write and uncached read of these processes fail until they are restarted, and waits until they exit.
 fail_disks() { # processes
   need_disks "$@"
   local id result=0

@@ -1,5 +1,5 @@
-# What a cluster's directory holds: its settings, its members and their addresses, and which process runs which of them.
-# To be sourced; uses dir, settings and say and fail of scripts/cluster.
+# The layout of a cluster directory: settings, members, their addresses, and which process runs which member. Source
+# this file; it uses dir, settings, say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
@@ -30,7 +30,7 @@ load_settings() {
   default_timeout
 }
 
-# Names of the variables that set something for the processes. All others are about this machine, or this call.
+# Prints the names of the variables that configure the processes. The others concern only this machine or this call.
 environment_names() {
   local name
   for name in "${!RINGKV_@}" CLUSTER_SERVER_COMMAND; do
@@ -41,7 +41,7 @@ environment_names() {
   done
 }
 
-# Writes down what `up` was given, for all that start later. A value may hold anything but a zero byte.
+# Saves the environment of `up` for processes that start later. A value may contain anything but a zero byte.
 keep_environment() {
   local name names
   names=$(environment_names)
@@ -50,7 +50,7 @@ keep_environment() {
   mv "$dir/environment.new" "$dir/environment"
 }
 
-# Whoever starts a process of the cluster, it gets the settings of the cluster.
+# Loads the saved environment, so that a process gets the cluster's settings regardless of the caller.
 take_environment() {
   local name variable
   [ -f "$dir/environment" ] || return 0
@@ -58,14 +58,14 @@ take_environment() {
   while IFS= read -r -d '' variable; do export "${variable?}"; done <"$dir/environment"
 }
 
-# Many servers take long to start. Longer than 300 s no command waits for a cluster.
+# Large clusters take longer to start. No command waits for more than 300 s.
 default_timeout() {
   [ -n "$timeout" ] || timeout=$((120 + 3 * s_servers))
   [ "$timeout" -le 300 ] || timeout=300
 }
 
-# A Java process takes seconds of a core to start and warm up: on few cores many servers share a few. At least three, for with
-# fewer one would hold two of a shard's three replicas.
+# A JVM needs seconds of CPU to start and warm up, so on few cores many servers share a few processes. There are at
+# least three, because otherwise one would hold two of a shard's three replicas.
 default_per_jvm() {
   local cores
   cores=$(nproc 2>/dev/null || echo 2)
@@ -90,7 +90,7 @@ first_settings() {
     fail "$dir is not empty and holds no cluster: choose another --dir" 2
   fi
   [ "$networks$disks$clocks$syncs$instructions" = nonononono ] || [ "$s_per_jvm" = 1 ] \
-    || fail "--networks, --disks, --clocks, --syncs and --instructions are for servers with processes of their own: not with --per-jvm" 2
+    || fail "--networks, --disks, --clocks, --syncs and --instructions need one process per server and cannot be combined with --per-jvm" 2
   [ "$disks" = no ] || disks_usable || fail "--disks is not possible here"
   [ "$clocks" = no ] || clocks_usable || fail "--clocks is not possible here"
   [ "$syncs" = no ] || syncs_usable || fail "--syncs is not possible here"
@@ -126,21 +126,21 @@ endpoints() {
   echo "$list"
 }
 
-# All members: managers, those that stand by, the first servers, and those that joined later (they have a directory).
+# All members: managers, standbys, the initial servers, and the members that joined later (they have a directory).
 all_ids() {
   local k path first=$((s_managers + s_standbys))
   for ((k = 1; k <= first; k++)); do echo "m$k"; done
   for path in "$dir"/m[0-9]*; do
     [ -d "$path" ] || continue
     k=${path##*/m}
-    [[ $k != *[!0-9]* ]] || continue # somebody's copy, such as m2.bak
+    [[ $k != *[!0-9]* ]] || continue # a backup copy, such as m2.bak
     [ "$k" -le "$first" ] || echo "m$k"
   done | sort -V
   for ((k = 1; k <= s_servers; k++)); do echo "s$k"; done
   for path in "$dir"/s[0-9]*; do
     [ -d "$path" ] || continue
     k=${path##*/s}
-    [[ $k != *[!0-9]* ]] || continue # somebody's copy, such as s2.bak
+    [[ $k != *[!0-9]* ]] || continue # a backup copy, such as s2.bak
     [ "$k" -le "$s_servers" ] || echo "s$k"
   done | sort -V
 }
@@ -165,7 +165,7 @@ members_of() { # process -> the members it runs, a line each
   esac
 }
 
-# The members of a process for people: s1 to s10.
+# Describes the members of a process, such as "s1 to s10".
 describe_members() { # process
   local members
   mapfile -t members < <(members_of "$1")
@@ -180,7 +180,7 @@ all_processes() {
 # Sets `named` to the members that the command is about.
 name_members() {
   local id
-  [ ${#ids[@]} -gt 0 ] || fail "$command wants an ID: s1, s2, ..., m1, m2, ..., servers, managers, or all" 2
+  [ ${#ids[@]} -gt 0 ] || fail "$command needs an ID: s1, s2, ..., m1, m2, ..., servers, managers, or all" 2
   named=()
   for id in "${ids[@]}"; do
     case "$id" in
@@ -189,13 +189,13 @@ name_members() {
       managers) mapfile -t -O ${#named[@]} named < <(all_ids | grep '^m') ;;
       s[0-9]* | m[0-9]*) named+=("$id") ;;
       p[0-9]*) mapfile -t -O ${#named[@]} named < <(members_of "$id") ;;
-      *) fail "'$id' is no ID (expected s1, s2, ..., m1, m2, ..., servers, managers, or all)" 2 ;;
+      *) fail "'$id' is not a valid ID (expected s1, s2, ..., m1, m2, ..., servers, managers, or all)" 2 ;;
     esac
   done
 }
 
-# Sets `chosen` to the processes of the named members, each once. A process that runs others as well is announced: what is
-# done concerns them all.
+# Sets `chosen` to the processes of the named members, each once. Warns if a process also runs other members, because
+# the command affects them all.
 choose_processes() {
   local id process others
   name_members
@@ -205,6 +205,6 @@ choose_processes() {
     case " ${chosen[*]-} " in *" $process "*) continue ;; esac
     chosen+=("$process")
     others=$(members_of "$process" | grep -vxF "$(printf '%s\n' "${named[@]}")" || true)
-    [ -z "$others" ] || say "$id runs in one process with others: this is done to all of $(describe_members "$process")"
+    [ -z "$others" ] || say "$id shares its process with other servers: this affects $(describe_members "$process")"
   done
 }

@@ -1,5 +1,5 @@
-# A network for the processes of a cluster: each in a network namespace of its own with its own address, so that what one
-# sends to another can be lost. Linux, as root. To be sourced after cluster-layout.sh; uses say and fail of scripts/cluster.
+# Gives each process of a cluster its own network namespace and address, so that traffic between them can be dropped.
+# Linux, as root. Source this file after cluster-layout.sh; it uses say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
@@ -18,22 +18,22 @@ host_of() { # id
   esac
 }
 
-# Says why this machine cannot have such a network, and fails.
+# Fails with the reason if this machine does not support --networks.
 networks_usable() {
   local space=rk-lab-try-$$ tool result=0
-  [ "$(uname -s)" = Linux ] || { say "networks of their own are for Linux"; return 1; }
-  [ "$(id -u)" = 0 ] || { say "networks of their own need root"; return 1; }
+  [ "$(uname -s)" = Linux ] || { say "--networks needs Linux"; return 1; }
+  [ "$(id -u)" = 0 ] || { say "--networks needs root"; return 1; }
   for tool in ip tc iptables nsenter; do
-    command -v "$tool" >/dev/null 2>&1 || { say "networks of their own need the program $tool (scripts/faults/install)"; return 1; }
+    command -v "$tool" >/dev/null 2>&1 || { say "--networks needs the program $tool (scripts/faults/install)"; return 1; }
   done
-  ip netns add "$space" 2>/dev/null || { say "this system permits no network namespaces"; return 1; }
+  ip netns add "$space" 2>/dev/null || { say "this system does not permit network namespaces"; return 1; }
   nsenter --net="/run/netns/$space" iptables -A INPUT -m statistic --mode random --probability 0.5 -j DROP 2>/dev/null \
     || { say "iptables does not work in a network namespace here"; result=1; }
   ip netns delete "$space"
   return $result
 }
 
-# Sets s_network to a number that nobody uses, and takes it.
+# Claims an unused network number and stores it in s_network.
 claim_network() {
   networks_usable || fail "--networks is not possible here"
   local number
@@ -45,18 +45,18 @@ claim_network() {
       return 0
     fi
   done
-  fail "there is no free network below 10.77.0.0/16"
+  fail "there is no free network in 10.77.0.0/16"
 }
 
-# Prints the directory of the cluster that has the network; nothing if nobody has it.
+# Prints the directory of the cluster that owns the network; nothing if it has no owner.
 network_owner() {
   local owner
   owner=$(ip link show "$(network)" 2>/dev/null | sed -n 's/^    alias //p') || true
   [ -z "$owner" ] || readlink -m "$owner"
 }
 
-# Makes the bridge, if it is missing, and gives it to this cluster. While a cluster is down another may take its number; its members
-# keep their addresses, so it has to wait.
+# Creates the bridge if it is missing, and assigns it to this cluster. While a cluster is down another may take its
+# number. Members keep their addresses, so the first cluster cannot start until the number is free again.
 make_network() {
   [ -n "$s_network" ] || return 0
   local owner
@@ -68,7 +68,7 @@ make_network() {
   ip address replace "$(host_of client)/24" dev "$(network)"
 }
 
-# Connects a process, unless it is.
+# Connects a process to the bridge, unless it is connected.
 connect() { # id
   [ -n "$s_network" ] || return 0
   local space
@@ -82,14 +82,14 @@ connect() { # id
   ip -n "$space" link set lo up
 }
 
-# Removes all of it, if it is this cluster's.
+# Removes the namespaces and the bridge, if they belong to this cluster.
 remove_network() {
   [ -n "${s_network:-}" ] || return 0
   local path
   [ "$(network_owner)" = "$(readlink -m "$dir")" ] || return 0
   for path in /run/netns/"$(network)"-*; do
     [ -e "$path" ] || continue
-    # Its cable first: with the namespace alone it would go a moment later.
+    # Delete the veth link first; deleting only the namespace would remove it asynchronously.
     ip link delete "${path##*/}" || true
     ip netns delete "${path##*/}" || true
   done
@@ -97,27 +97,27 @@ remove_network() {
 }
 
 need_network() {
-  [ -n "$s_network" ] || fail "$command is for a cluster that was made with --networks" 2
+  [ -n "$s_network" ] || fail "$command needs a cluster that was created with --networks" 2
 }
 
 need_namespace() { # id
-  [ -e "/run/netns/$(namespace_of "$1")" ] || fail "'$1' is no member that has been started" 2
+  [ -e "/run/netns/$(namespace_of "$1")" ] || fail "'$1' is not a member that has been started" 2
 }
 
-# Nothing that FROM sends reaches TO any more. It is dropped where it arrives; what is for this machine, where it leaves.
+# Drops everything that FROM sends to TO. Packets are dropped at the receiver; those for this machine at the sender.
 cut_links() { # FROM:TO ...
   need_network
-  [ $# -gt 0 ] || fail "cut wants links, such as s1:s2 for what s1 sends to s2" 2
+  [ $# -gt 0 ] || fail "cut needs links, such as s1:s2 for the traffic from s1 to s2" 2
   change_links -A "$@"
 }
 
-change_links() { # -A: lose, -D: lose once less, FROM:TO ...
+change_links() { # -A: add a cut, -D: remove one, FROM:TO ...
   local change=$1 link from to place rules=()
   shift
   for link in "$@"; do
-    case "$link" in ?*:?*) ;; *) fail "'$link' is no link; one is s1:s2, for what s1 sends to s2" 2 ;; esac
+    case "$link" in ?*:?*) ;; *) fail "'$link' is not a link; write s1:s2 for the traffic from s1 to s2" 2 ;; esac
     from=${link%%:*} to=${link#*:}
-    [ -n "$(host_of "$from")" ] || fail "'$from' is no member, nor client" 2
+    [ -n "$(host_of "$from")" ] || fail "'$from' is neither a member nor 'client'" 2
     if [ "$to" = client ]; then
       need_namespace "$from"
       rules+=("$from $change OUTPUT -d $(host_of client) -j DROP")
@@ -139,7 +139,7 @@ in_namespace() { # id, program, arguments
   nsenter --net="/run/netns/$space" "$@"
 }
 
-# Links of members carry no more than this, both ways; what waits longer than a second is dropped.
+# Limits the bandwidth of members in both directions. Packets that are queued for more than a second are dropped.
 slow_links() { # rate, ids
   need_network
   local rate=$1 id space
@@ -152,12 +152,12 @@ slow_links() { # rate, ids
   done
 }
 
-# So many of 100 packets are lost, both ways.
+# Drops a percentage of the packets in both directions.
 lossy_links() { # percent, ids
   need_network
   need_number lossy "$1"
   local percent=$1 id chain
-  [ "$percent" -lt 100 ] || fail "lossy wants less than 100 percent, got $percent" 2
+  [ "$percent" -lt 100 ] || fail "lossy needs less than 100 percent, got $percent" 2
   shift
   for id in "$@"; do
     need_namespace "$id"
@@ -167,8 +167,8 @@ lossy_links() { # percent, ids
   done
 }
 
-# All links are as they were made; or those that are named are no longer cut, one that was cut twice only half.
-mend_links() { # [FROM:TO ...]
+# Removes all faults from all links, or one cut from each named link. A link that was cut twice must be healed twice.
+heal_links() { # [FROM:TO ...]
   need_network
   if [ $# -gt 0 ]; then change_links -D "$@"; return; fi
   local path space

@@ -1,11 +1,10 @@
-# Processes of a cluster: start them, find them again, signal them, wait for them.
-# To be sourced after cluster-layout.sh; uses root, dir, ringkv, timeout and say and fail of scripts/cluster.
+# Starts, finds, signals and waits for the processes of a cluster. Source this file after cluster-layout.sh; it uses
+# root, dir, ringkv, timeout, say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
-# A process is ours only if its pid AND its start time are those we wrote down: a pid that was given to somebody else
-# in the meantime is never touched.
-# Sets `found` to its pid, or to nothing. Starts no process itself: it is asked for many, again and again.
+# Sets `found` to the pid of a process, or to nothing. Both the pid and the start time must match the pid file, so that
+# a reused pid is never touched. Avoids forking, because it is polled for many processes.
 find_pid() { # process
   local pid='' started='' stat fields
   found=''
@@ -36,11 +35,11 @@ command_line_of() { # process
   case "$id" in
     m*)
       arguments=(manager --label "$id" --data "$(data_of "$id")" --base-port "$(manager_port "$k")")
-      set_unless_told down-after RINGKV_DOWN_AFTER 10s
-      set_unless_told member.replace-after RINGKV_MEMBER_REPLACE_AFTER 10s
-      # A shard whose move was cancelled is left alone ten times as long: by default for the rest of most runs.
-      [ "$s_instructions" = no ] || set_unless_told operation.retry-after RINGKV_OPERATION_RETRY_AFTER 2s
-      # The first managers found the cluster; later ones, and those that have lost their data, stand by in it.
+      set_default down-after RINGKV_DOWN_AFTER 10s
+      set_default member.replace-after RINGKV_MEMBER_REPLACE_AFTER 10s
+      # After a cancelled move the manager backs off for ten times this value, by default for the rest of most runs.
+      [ "$s_instructions" = no ] || set_default operation.retry-after RINGKV_OPERATION_RETRY_AFTER 2s
+      # The initial managers bootstrap the cluster. Later ones, and those that were wiped, join as standbys.
       if [ "$k" -gt "$s_managers" ] || [ -e "$dir/$id/wiped" ]; then arguments+=(--join "$(endpoints)"); fi
       ;;
     s*) arguments=("${server[@]}" --label "$id" --data "$(data_of "$id")" --base-port "$(server_port "$k")" --join "$(manager_addresses)") ;;
@@ -55,27 +54,27 @@ command_line_of() { # process
   [ "$s_disks" != yes ] || arguments+=(-D "boot-id-file=$dir/$id/boot-id")
   # A server beside others that have zones must not be the only one without.
   case "$id" in s*) [ "$s_per_jvm" = 1 ] || arguments+=(--zone "$id") ;; esac
-  [ "$s_servers" -le 8 ] || ease "$id"
+  [ "$s_servers" -le 8 ] || slow_down_heartbeats "$id"
 }
 
-# Many servers on one machine get little time each: what they say only to show that they live is said less often.
-ease() { # process; adds to `arguments`
-  set_unless_told raft.election-timeout-min RINGKV_RAFT_ELECTION_TIMEOUT_MIN 1s
-  set_unless_told raft.election-timeout-max RINGKV_RAFT_ELECTION_TIMEOUT_MAX 2s
+# Many servers on one machine get little CPU each, so they send heartbeats less often.
+slow_down_heartbeats() { # process; adds to `arguments`
+  set_default raft.election-timeout-min RINGKV_RAFT_ELECTION_TIMEOUT_MIN 1s
+  set_default raft.election-timeout-max RINGKV_RAFT_ELECTION_TIMEOUT_MAX 2s
   case "$1" in
     m*) ;;
     *)
-      set_unless_told manager.heartbeat RINGKV_MANAGER_HEARTBEAT 1s
-      set_unless_told stale-reads.freshness RINGKV_STALE_READS_FRESHNESS 5s
+      set_default manager.heartbeat RINGKV_MANAGER_HEARTBEAT 1s
+      set_default stale-reads.freshness RINGKV_STALE_READS_FRESHNESS 5s
       ;;
   esac
 }
 
-set_unless_told() { # key, variable, value
+set_default() { # key, variable, value
   [ -n "${!2:-}" ] || arguments+=(-D "$1=$3")
 }
 
-# Servers refuse the settings of managers, and the reverse. A name that neither knows is left, for both to refuse.
+# Servers reject the settings of managers, and vice versa. A name that neither knows is kept, so that both reject it.
 unset_foreign_settings() { # process
   local own=$root/conf/server.yaml other=$root/conf/manager.yaml name line
   case "$1" in m*) own=$root/conf/manager.yaml other=$root/conf/server.yaml ;; esac
@@ -86,7 +85,7 @@ unset_foreign_settings() { # process
 }
 
 launch() { # process: start it unless it runs
-  local id=$1 arguments small=${RINGKV_SMALL:-} within=() preloaded='' told=()
+  local id=$1 arguments small=${RINGKV_SMALL:-} within=() preloaded='' process_env=()
   ! is_running "$id" || return 0
   mkdir -p "$dir/$id"
   rm -f "$dir/$id/pid"
@@ -95,16 +94,16 @@ launch() { # process: start it unless it runs
   attach_disk "$id"
   clock_of "$id"
   syncs_of "$id"
-  [ -z "$preloaded" ] || told=(env "LD_PRELOAD=$preloaded" "${told[@]}")
+  [ -z "$preloaded" ] || process_env=(env "LD_PRELOAD=$preloaded" "${process_env[@]}")
   [ -z "$s_network" ] || within=(nsenter "--net=/run/netns/$(namespace_of "$id")")
   [ $((s_servers / s_per_jvm)) -le 8 ] || small=yes
-  # The child writes down who it is before it becomes the process, so that an interrupted `up` leaves nothing unknown.
-  # A session of its own keeps the terminal's Ctrl-C away from it.
+  # The child writes its pid file before it execs, so that an interrupted `up` leaves no unknown process. Its own
+  # session keeps the terminal's Ctrl-C away from it.
   (
     exec 9>&- # the lock of this script is not inherited
     unset_foreign_settings "$id"
     [ -z "$small" ] || export RINGKV_SMALL=$small
-    # While a hundred shards look for their leaders, the compilers of the managers would take a third of two cores.
+    # While a hundred shards elect their leaders, the managers' C2 JIT compilers would take a third of two cores.
     case "$id" in m*) [ "$s_servers" -le 8 ] || export RINGKV_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${RINGKV_JAVA_OPTS:-}" ;; esac
     # shellcheck disable=SC2016
     exec setsid bash -c '
@@ -113,7 +112,7 @@ launch() { # process: start it unless it runs
         || started=$(ps -o lstart= -p $$ | tr " " "_")
       echo "$$ $started" >"$file.new" && mv "$file.new" "$file"
       exec "$@"
-    ' launch "$dir/$id/pid" "${within[@]}" "${told[@]}" "$ringkv" "${arguments[@]}"
+    ' launch "$dir/$id/pid" "${within[@]}" "${process_env[@]}" "$ringkv" "${arguments[@]}"
   ) </dev/null >>"$dir/$id/log" 2>&1 &
   disown
 }
@@ -123,7 +122,7 @@ was_removed() { # process
   ! is_running "$1" && tail -n 5 "$dir/$1/log" 2>/dev/null | grep -q '^\(SERVER\|MANAGER\)_REMOVED: '
 }
 
-await_pid_file() { # process: until the child has written down who it is, or 10 s are over
+await_pid_file() { # process: until the child has written its pid file, for at most 10 s
   local deadline=$((SECONDS + 10))
   until [ -s "$dir/$1/pid" ]; do
     [ $SECONDS -lt $deadline ] || { show_end_of_log "$1"; fail "$1 did not start"; }
@@ -150,11 +149,11 @@ await_end() { # process
   done
 }
 
-stop_processes() { # processes: in good order, all at once, then wait
+stop_processes() { # processes: gracefully, all at once, then wait
   local id result=0 signalled=()
   for id in "$@"; do
     if is_running "$id"; then
-      # A frozen process could never obey.
+      # A paused process cannot handle SIGTERM.
       signal CONT "$id" || true
       signal TERM "$id" && signalled+=("$id")
     fi
@@ -163,11 +162,11 @@ stop_processes() { # processes: in good order, all at once, then wait
   return $result
 }
 
-# Gives processes so much of 100 of their time, for some seconds: they stand still for the rest of every fifth of a second.
+# Limits processes to a percentage of their running time for some seconds, by pausing them for the rest of every 200 ms.
 starve() { # percent, seconds, processes
   need_number starve "$1"
   need_number starve "$2"
-  [ "$1" -lt 100 ] || fail "starve wants less than 100 percent, got $1" 2
+  [ "$1" -lt 100 ] || fail "starve needs less than 100 percent, got $1" 2
   local run pause end=$((SECONDS + $2)) id pids=()
   run=$(printf '0.%03d' $((2 * $1))) pause=$(printf '0.%03d' $((200 - 2 * $1)))
   shift 2
@@ -175,7 +174,7 @@ starve() { # percent, seconds, processes
     is_running "$id" || fail "$id is not running"
     pids+=("$found")
   done
-  # Whatever ends this, they go on.
+  # Resume them however this script ends.
   # shellcheck disable=SC2064
   trap "kill -CONT ${pids[*]} 2>/dev/null || true" EXIT
   while [ $SECONDS -lt $end ]; do
@@ -186,14 +185,14 @@ starve() { # percent, seconds, processes
   done
 }
 
-# Servers read before each heartbeat how instructions are to reach them.
+# Sets the delivery mode of the manager's instructions. Servers read it before each heartbeat.
 set_delivery() { # how, processes
-  [ "$s_instructions" = yes ] || fail "deliver is for a cluster that was made with --instructions" 2
+  [ "$s_instructions" = yes ] || fail "deliver needs a cluster that was created with --instructions" 2
   local how=$1 id
   shift
   case "$how" in
     prompt | held | late | repeated) ;;
-    *) fail "deliver wants prompt, held, late or repeated, got '$how'" 2 ;;
+    *) fail "deliver needs prompt, held, late or repeated, got '$how'" 2 ;;
   esac
   for id in "$@"; do
     printf '%s\n' "$how" >"$dir/$id/delivery.new"
@@ -201,14 +200,14 @@ set_delivery() { # how, processes
   done
 }
 
-# Runs a program that waits for processes, and ends it as soon as one of them is gone: it could wait for ever.
+# Runs a program that waits for processes, and ends it as soon as one of them exits, because it could wait indefinitely.
 unless_dead() { # processes, --, program, arguments
   local id waiting watched=()
   while [ "$1" != -- ]; do watched+=("$1"); shift; done
   shift
   "$@" &
   waiting=$!
-  # What runs in the background does not hear Ctrl-C.
+  # A background process does not receive Ctrl-C.
   trap 'kill "$waiting" 2>/dev/null; exit 130' INT TERM
   while kill -0 "$waiting" 2>/dev/null; do
     for id in "${watched[@]}"; do
@@ -225,7 +224,7 @@ unless_dead() { # processes, --, program, arguments
   wait "$waiting"
 }
 
-report_dead() { # processes: after a failed wait: who is gone, and what it said last
+report_dead() { # processes: after a failed wait: names those that exited, and shows the end of their logs
   local id
   for id in "$@"; do
     if ! is_running "$id"; then
@@ -235,7 +234,7 @@ report_dead() { # processes: after a failed wait: who is gone, and what it said 
   done
 }
 
-# Whether so many managers run as a group of the first size needs; which of them are members now, only the cluster knows.
+# Whether enough managers run for a majority of the initial group size. Only the cluster knows the current members.
 majority_of_managers_runs() {
   local id running=0
   for id in $(all_ids | grep '^m'); do ! is_running "$id" || running=$((running + 1)); done

@@ -1,5 +1,6 @@
-# What the scripts of scripts/faults share that make their faults by hand: a throw-away cluster, and a lab in the background
-# that reads, writes and judges. Both are gone when the script ends, however it does. To be sourced; uses here.
+# Shared by the scripts in scripts/faults that inject their own faults: a temporary cluster, and a lab in the background
+# that runs the load and checks the history. Both are stopped however the script ends. Their directory is deleted,
+# unless the script ends with exit code 8 (a violation). Source this file; it uses here.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by the script
 
@@ -20,16 +21,23 @@ load() { # flags of lab run
   done
 }
 
-# Ends the load, and has the exit code of the lab.
+# Ends the load and returns the lab's exit code.
 verdict() {
   kill "$lab" 2>/dev/null || true
   wait "$lab"
 }
 
-# In the background the lab does not hear Ctrl-C, and the first signal would only end its load early.
+# A background process does not receive Ctrl-C, and the first signal only ends the lab's load early.
 clean_up() {
+  local code=$?
   while [ -n "$lab" ] && kill -CONT "$lab" 2>/dev/null && kill "$lab" 2>/dev/null; do sleep 0.5; done
-  cluster destroy --yes
-  rm -rf "$place"
+  if [ "$code" = 8 ]; then
+    cluster kill all || true # fails if some process has already exited
+    cluster down || true
+    echo "${0##*/}: failed with exit code 8; the run and the stopped cluster are kept in $place" >&2
+  else
+    cluster destroy --yes
+    rm -rf "$place"
+  fi
 }
 trap clean_up EXIT

@@ -1,6 +1,6 @@
 /*
- * What a process asks to be written through to its disk takes longer, or does not happen although the disk says so.
- * Preloaded. The file that SYNCS_FILE names decides, at every call: so many milliseconds longer, or "never".
+ * A preloaded library that delays fsync and fdatasync, or skips them and reports success.
+ * Each call reads the file named by SYNCS_FILE, which holds a delay in milliseconds, or "never".
  */
 #include <fcntl.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 # Finds the JDK and Maven that RingKV needs; installs what is missing where it knows how. To be sourced.
 # shellcheck shell=bash
 
-# Where the file system begins in which tools and the name of the system are looked for; tests set it.
+# The root directory in which to look for tools and /etc/os-release; tests set it.
 readonly TOOLCHAIN_ROOT=${RINGKV_TOOLCHAIN_ROOT:-}
 readonly RINGKV_JAVA_MINIMUM=17
 readonly RINGKV_MAVEN_MINIMUM=3.8
@@ -9,7 +9,7 @@ readonly RINGKV_MAVEN_MINIMUM=3.8
 toolchain_say() { printf '%s\n' "$*" >&2; }
 
 # Version of the Java in a directory, such as 17.0.15; nothing when there is none. Reads a file where possible, because
-# starting a JVM to ask it costs more than many a command.
+# starting a JVM takes longer than many commands do.
 toolchain_java_version() { # java home
   local version=''
   if [ -r "$1/release" ]; then
@@ -65,11 +65,11 @@ toolchain_find_java() { # tool: java or javac
     local major
     major=$(toolchain_java_major "$JAVA_HOME")
     if [ -z "$major" ]; then
-      toolchain_say "WRONG_JDK: JAVA_HOME is $JAVA_HOME, which holds no Java. Unset it, or set it to a JDK $RINGKV_JAVA_MINIMUM or newer."
+      toolchain_say "WRONG_JDK: JAVA_HOME is $JAVA_HOME, which contains no Java. Unset it, or set it to a JDK $RINGKV_JAVA_MINIMUM or newer."
     elif [ "$major" -lt "$RINGKV_JAVA_MINIMUM" ]; then
       toolchain_say "WRONG_JDK: JAVA_HOME is $JAVA_HOME, a Java $major, but RingKV needs $RINGKV_JAVA_MINIMUM or newer. Unset it, or set it to a JDK $RINGKV_JAVA_MINIMUM or newer."
     else
-      toolchain_say "WRONG_JDK: JAVA_HOME is $JAVA_HOME, a Java without compiler, but building RingKV needs a JDK. Unset it, or set it to a JDK $RINGKV_JAVA_MINIMUM or newer."
+      toolchain_say "WRONG_JDK: JAVA_HOME is $JAVA_HOME, a Java without a compiler, but building RingKV needs a JDK. Unset it, or set it to a JDK $RINGKV_JAVA_MINIMUM or newer."
     fi
     return 1
   fi
@@ -145,7 +145,7 @@ toolchain_apt_install() { # missing: jdk, maven, or both
     apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends "${packages[@]}"
 }
 
-# Installs what is missing, or says which command would, and fails.
+# Installs what is missing, or prints the command that would and fails.
 toolchain_install() { # missing: jdk, maven, or both
   local missing=$* log
   case "$(toolchain_system)" in
@@ -158,7 +158,7 @@ toolchain_install() { # missing: jdk, maven, or both
       log=$(mktemp)
       if ! toolchain_apt_install "$@" >"$log" 2>&1 </dev/null; then
         tail -n 20 "$log" >&2
-        toolchain_say "ringkv: apt-get could not install: $missing. All it said is in $log; install a JDK $RINGKV_JAVA_MINIMUM or newer and Maven $RINGKV_MAVEN_MINIMUM or newer by hand, then try again."
+        toolchain_say "ringkv: apt-get could not install: $missing. Its full output is in $log; install a JDK $RINGKV_JAVA_MINIMUM or newer and Maven $RINGKV_MAVEN_MINIMUM or newer by hand, then try again."
         return 1
       fi
       rm -f "$log"
@@ -191,7 +191,7 @@ toolchain_for_building() {
     home=$(toolchain_find_java javac) || return 1
     MVN=$(JAVA_HOME=$home toolchain_find_maven)
     if [ -z "$home" ] || [ -z "$MVN" ]; then
-      toolchain_say "ringkv: installed ${missing[*]}, yet no JDK $RINGKV_JAVA_MINIMUM or newer with Maven $RINGKV_MAVEN_MINIMUM or newer is found; put them on the PATH."
+      toolchain_say "ringkv: installed ${missing[*]}, but no JDK $RINGKV_JAVA_MINIMUM or newer with Maven $RINGKV_MAVEN_MINIMUM or newer was found; put them on the PATH."
       return 1
     fi
   fi
@@ -206,7 +206,7 @@ toolchain_for_running() {
     toolchain_install jdk || return 1
     home=$(toolchain_find_java java) || return 1
     if [ -z "$home" ]; then
-      toolchain_say "ringkv: installed a JDK, yet no Java $RINGKV_JAVA_MINIMUM or newer is found; put it on the PATH."
+      toolchain_say "ringkv: installed a JDK, but no Java $RINGKV_JAVA_MINIMUM or newer was found; put it on the PATH."
       return 1
     fi
   fi

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What {@code scripts/cluster} starts and waits for, with stand-ins for the processes. */
 @EnabledOnOs(OS.LINUX)
 final class ClusterScriptTest {
-    /** Processes live until they are ended, except s21; what waits is content at once, unless it waits for s21. */
+    /** Processes run until they are killed, except s21. Waiting commands return at once, unless they wait for s21. */
     private static final String LAUNCHER = """
         case "$1 ${3:-}" in
           'server s21') echo 'SERVER_REMOVED: it was removed' >&2; exit 79 ;;
@@ -29,7 +29,7 @@ final class ClusterScriptTest {
         esac
         """;
 
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -106,7 +106,7 @@ final class ClusterScriptTest {
         Finished start = machine.run("cluster", "start", "s4", "s5", "m1");
 
         assertThat(start.exitCode()).as(start.err()).isZero();
-        assertThat(start.err()).isEqualTo("m1 is running already\n");
+        assertThat(start.err()).isEqualTo("m1 is already running\n");
         assertThat(calls("server --label s4"))
                 .singleElement()
                 .satisfies(call -> assertThat(call).contains("--base-port 7430"));
@@ -118,7 +118,7 @@ final class ClusterScriptTest {
     }
 
     @Test
-    void startTellsTheLastWordsOfAProcessThatEnds() throws Exception {
+    void startShowsTheLogOfAProcessThatExits() throws Exception {
         assertThat(machine.run("cluster", "up", "--servers", "20", "--managers", "1")
                         .exitCode())
                 .isZero();
@@ -141,12 +141,12 @@ final class ClusterScriptTest {
         Finished start = machine.run("cluster", "start", "s2");
 
         assertThat(start.exitCode()).isZero();
-        assertThat(start.err()).contains("not waited for: no manager can lead");
+        assertThat(start.err()).contains("not waiting: the managers cannot elect a leader");
         assertThat(calls("wait")).isEmpty();
     }
 
     @Test
-    void serversThatShareAProcessShareItsZoneAndItsFate() throws Exception {
+    void serversThatShareAProcessShareItsZoneAndAreKilledTogether() throws Exception {
         Finished up = machine.run("cluster", "up", "--servers", "5", "--managers", "1", "--per-jvm", "2");
 
         assertThat(up.exitCode()).as(up.err()).isZero();
@@ -159,7 +159,7 @@ final class ClusterScriptTest {
 
         Finished kill = machine.run("cluster", "kill", "s4");
         assertThat(kill.exitCode()).isZero();
-        assertThat(kill.err()).contains("s4 runs in one process with others: this is done to all of s3 to s4");
+        assertThat(kill.err()).contains("s4 shares its process with other servers: this affects s3 to s4");
         assertThat(machine.run("cluster", "status").out())
                 .containsPattern("p1 +running .* 7400 +s1 to s2")
                 .containsPattern("p2 +stopped +- +7420 +s3 to s4");
@@ -188,13 +188,13 @@ final class ClusterScriptTest {
         machine.run("cluster", "pause", "s8");
 
         assertThat(machine.run("cluster", "status").out())
-                .contains("12 of 13 processes run.")
+                .contains("12 of 13 processes are running.")
                 .containsPattern("s7 +stopped")
                 .containsPattern("s8 +paused")
                 .doesNotContain("s1 ");
     }
 
-    /** The fear: a copy of a server's directory is started as a server, on the data that was to be kept. */
+    /** A backup copy of a server's directory must not be started as a server. */
     @Test
     void copiesOfDirectoriesAreNoMembers() throws Exception {
         up();
@@ -217,7 +217,7 @@ final class ClusterScriptTest {
         for (String command : List.of("kill", "stop", "start", "pause", "logs")) {
             Finished refused = machine.run("cluster", command, "x1");
             assertThat(refused.exitCode()).as(command).isEqualTo(2);
-            assertThat(refused.err()).contains("'x1' is no ID");
+            assertThat(refused.err()).contains("'x1' is not a valid ID");
         }
     }
 
@@ -230,9 +230,9 @@ final class ClusterScriptTest {
         Finished up = other.run("cluster", "up", "--networks");
 
         assertThat(can.exitCode()).isNotZero();
-        assertThat(can.err()).isEqualTo("networks of their own need root\n");
+        assertThat(can.err()).isEqualTo("--networks needs root\n");
         assertThat(up.exitCode()).isNotZero();
-        assertThat(up.err()).contains("need root", "--networks is not possible here");
+        assertThat(up.err()).contains("needs root", "--networks is not possible here");
         assertThat(machine.run("cluster", "can", "fly").exitCode()).isEqualTo(2);
     }
 
@@ -244,6 +244,7 @@ final class ClusterScriptTest {
                 "--networks cut s1:s2",
                 "--networks slow 64kbit s1",
                 "--networks lossy 20 s1",
+                "--networks heal",
                 "--networks mend",
                 "--disks fill 92 s1",
                 "--disks fail-disk s1",
@@ -253,11 +254,37 @@ final class ClusterScriptTest {
             String[] parts = words.split(" ", 2);
             Finished refused = machine.run("cluster", parts[1].split(" ", -1));
             assertThat(refused.exitCode()).as(words).isEqualTo(2);
-            assertThat(refused.err()).contains(" is for a cluster that was made with " + parts[0]);
+            assertThat(refused.err()).contains(" needs a cluster that was created with " + parts[0]);
         }
     }
 
-    /** The fear: a clock goes on running wrong after it was set right. */
+    @Test
+    void healAndItsFormerNameMendRemoveTheSameFaults() throws Exception {
+        up();
+        set("NETWORK", "999"); // beyond the numbers of real clusters
+        machine.program("ip", "true");
+
+        for (String verb : List.of("heal", "mend")) {
+            Finished all = machine.run("cluster", verb);
+            Finished malformed = machine.run("cluster", verb, "s1");
+            Finished oneLink = machine.run("cluster", verb, "s1:s2");
+
+            assertThat(all.exitCode()).as(all.err()).isZero();
+            assertThat(malformed.exitCode()).isEqualTo(2);
+            assertThat(malformed.err()).contains("'s1' is not a link");
+            assertThat(oneLink.err()).contains("'s2' is not a member that has been started");
+        }
+        assertThat(calls("server")).as("neither restarts a process").hasSize(3);
+    }
+
+    @Test
+    void helpGroupsTheCommands() throws Exception {
+        assertThat(machine.run("cluster", "--help").out())
+                .containsSubsequence(
+                        "Run a cluster:", "  up ", "  destroy ", "Inject faults:", "  kill ", "  heal ", "mend");
+    }
+
+    /** A clock must stop drifting once it is reset. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void setsAClockOnUntilItIsSetRight() throws Exception {
@@ -268,12 +295,12 @@ final class ClusterScriptTest {
         Finished twice = machine.run("cluster", "clock", "x2", "s1");
         assertThat(twice.exitCode()).as(twice.err()).isZero();
         EmbeddedCluster.await(
-                PATIENCE,
+                TIMEOUT,
                 () -> Files.exists(clock) && Double.parseDouble(read(clock)) > 0.5,
                 () -> "it does not run faster");
         Finished half = machine.run("cluster", "clock", "x0.5", "s1");
         assertThat(half.exitCode()).as(half.err()).isZero();
-        EmbeddedCluster.await(PATIENCE, () -> Double.parseDouble(read(clock)) < -0.1, () -> "it does not run slower");
+        EmbeddedCluster.await(TIMEOUT, () -> Double.parseDouble(read(clock)) < -0.1, () -> "it does not run slower");
 
         assertThat(machine.run("cluster", "clock", "+0", "s1").exitCode()).isZero();
         assertThat(read(clock)).isEqualTo("+0");
@@ -288,7 +315,7 @@ final class ClusterScriptTest {
         }
     }
 
-    /** The fear: a member's disk is not mounted, and what is done to it is done to the disk that holds the cluster. */
+    /** If a member's disk is not mounted, a disk fault must not hit the file system that holds the cluster. */
     @Test
     void doesNothingToTheDiskThatHoldsTheCluster() throws Exception {
         up();
@@ -305,7 +332,7 @@ final class ClusterScriptTest {
         assertThat(machine.calls()).noneMatch(call -> call.startsWith("perl ") || call.startsWith("df "));
     }
 
-    /** The fear: while it was down another one was given its number, and now both are in one network, and one takes it down. */
+    /** While a cluster was down, another one took its network number. They must not share the network. */
     @Test
     void leavesTheNetworkOfAnotherClusterAlone() throws Exception {
         up();
@@ -319,7 +346,7 @@ final class ClusterScriptTest {
         assertThat(machine.calls()).noneMatch(call -> call.startsWith("ip link set"));
     }
 
-    /** The fear: its directory is spelled in another way, and its network is somebody else's, or stays for ever. */
+    /** A different spelling of the directory must not make the network look foreign, or leave it behind. */
     @Test
     void knowsItsNetworkHoweverItsDirectoryIsSpelled() throws Exception {
         up();
@@ -334,7 +361,7 @@ final class ClusterScriptTest {
         assertThat(machine.calls()).contains("ip link delete rk-lab-7");
     }
 
-    /** The fear: the lab restarts a server, and from then on that has the heap and the settings of the lab. */
+    /** A server that the lab restarts must not inherit the lab's heap and settings. */
     @Test
     void whatIsStartedLaterGetsTheSettingsOfTheCluster() throws Exception {
         String options = "-Da='1 2' -Db=\"$HOME\"\n -Dc=\\";

@@ -24,7 +24,7 @@ final class ClusterSettingsScriptTest {
         esac
         """;
 
-    /** The fear: a setting for servers keeps the managers from starting, or a misspelled one is dropped without a word. */
+    /** A server setting must not keep the managers from starting, and a misspelled one must not be dropped. */
     @Test
     void eachProcessGetsAllButWhatOnlyTheOtherKindHas(@TempDir Path directory) throws Exception {
         FreshMachine machine = new FreshMachine(directory, "ID=debian\n", 0)

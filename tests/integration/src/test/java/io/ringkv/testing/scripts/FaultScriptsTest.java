@@ -29,8 +29,8 @@ final class FaultScriptsTest {
     private static final Pattern NEMESES = Pattern.compile("lab run --workload (\\S+) --nemesis (\\S+) ");
 
     /**
-     * Of counter and power it finds something wrong, and of counter and kill it knows nothing; register and pause is broken off
-     * while a file lies there.
+     * A fake lab: counter with power finds a violation, counter with kill is unknown, and register with pause is
+     * interrupted while the file "broken" exists.
      */
     private static final String LAB = """
             case "$4 $6" in
@@ -132,7 +132,7 @@ final class FaultScriptsTest {
         }
     }
 
-    /** The fear: what one run has done to a cluster is held against the next, or is gone before anybody has looked at it. */
+    /** Damage from one run must not be blamed on the next, or be deleted before it can be inspected. */
     @Test
     void theSuiteKeepsAClusterWithTheRunThatWasNotOkAndLooksForLess() throws Exception {
         Path suite = directory.resolve("suite");
@@ -182,7 +182,7 @@ final class FaultScriptsTest {
         assertThat(finished.err()).contains("no clocks: libfaketime is missing");
     }
 
-    /** The fear: a run that broke off is a line among many, and the suite a success. */
+    /** An inconclusive run must not be just one line among many in a successful suite. */
     @Test
     void theSuiteIsNoSuccessWhenOneRunKnowsNothing() throws Exception {
         Files.createFile(directory.resolve("tree").resolve("right"));
@@ -194,10 +194,10 @@ final class FaultScriptsTest {
         assertThat(finished.err()).contains("counter kill ended with 6").doesNotContain("power");
     }
 
-    /** The fear: Ctrl-C ends the script, and the lab goes on in the background, on a cluster that is gone. */
+    /** After Ctrl-C the lab must not keep running in the background on a cluster that is gone. */
     @ParameterizedTest
     @ValueSource(strings = {"managers-gone", "late-retries"})
-    void leavesNoLabBehindWhenItIsBrokenOff(String scenario) throws Exception {
+    void leavesNoLabBehindWhenInterrupted(String scenario) throws Exception {
         machine.script("ringkv", """
                         while [ "$1" != --out ]; do shift; done
                         mkdir -p "$2"
@@ -222,20 +222,49 @@ final class FaultScriptsTest {
         assertThat(machine.calls()).anyMatch(call -> call.startsWith("cluster destroy --yes"));
     }
 
-    /** The fear: a scenario ends well whatever the lab has found. */
+    /** A scenario must not succeed when the lab has found a violation, nor delete the evidence. */
     @Test
-    void endsAsItsLabDoes() throws Exception {
+    void failsAndKeepsItsDirectoryAfterAViolation() throws Exception {
+        Finished finished = runScenarioWhoseLabExitsWith(8);
+
+        assertThat(finished.exitCode()).isEqualTo(8);
+        assertThat(scenarioDirectories()).singleElement().satisfies(kept -> {
+            assertThat(kept.resolve("run/doctor.json")).exists();
+            assertThat(finished.err()).contains("are kept in " + kept);
+        });
+        assertThat(machine.calls())
+                .anyMatch(call -> call.startsWith("cluster down"))
+                .noneMatch(call -> call.startsWith("cluster destroy"));
+    }
+
+    @Test
+    void deletesItsDirectoryAfterASuccess() throws Exception {
+        Finished finished = runScenarioWhoseLabExitsWith(0);
+
+        assertThat(finished.exitCode()).as(finished.err()).isZero();
+        assertThat(scenarioDirectories()).isEmpty();
+        assertThat(machine.calls()).anyMatch(call -> call.startsWith("cluster destroy --yes"));
+    }
+
+    private Finished runScenarioWhoseLabExitsWith(int code) throws Exception {
         machine.script("ringkv", """
                         while [ "$1" != --out ]; do shift; done
-                        trap 'exit 8' TERM
+                        trap 'exit %d' TERM
                         mkdir -p "$2"
                         touch "$2/doctor.json"
                         while true; do %s 0.05; done
-                        """.formatted(FreshMachine.realTool("sleep")))
+                        """.formatted(code, FreshMachine.realTool("sleep")))
                 .script("cluster", "true")
                 .program("sleep", "true");
+        return machine.run("faults/managers-gone");
+    }
 
-        assertThat(machine.run("faults/managers-gone").exitCode()).isEqualTo(8);
+    /** The directories that scenarios have created with {@code mktemp}. */
+    private List<Path> scenarioDirectories() throws IOException {
+        try (Stream<Path> children = Files.list(directory)) {
+            return children.filter(child -> String.valueOf(child.getFileName()).startsWith("tmp."))
+                    .toList();
+        }
     }
 
     private List<String> calls(String workload, String nemesis) throws IOException {

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A machine as the scripts see it, with neither Java nor Maven: a source tree with the real scripts, a PATH of ordinary
- * tools, and stand-ins for everything that would change the real machine. They write down how they were called.
+ * Simulates a machine with neither Java nor Maven: a source tree with the real scripts, a PATH of ordinary tools, and
+ * stand-ins for everything that would change the real machine. The stand-ins record how they were called.
  */
 final class FreshMachine {
     private static final Path SCRIPTS = SourceTree.path("scripts").toAbsolutePath();

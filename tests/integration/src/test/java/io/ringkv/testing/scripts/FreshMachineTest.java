@@ -18,7 +18,7 @@ final class FreshMachineTest {
     private static final String DEBIAN = "ID=debian\n";
     private static final String UBUNTU_LIKE = "ID=pop\nID_LIKE=\"ubuntu debian\"\n";
     private static final int ROOT = 0;
-    private static final int SOMEBODY = 1000;
+    private static final int NON_ROOT = 1000;
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -35,7 +35,7 @@ final class FreshMachineTest {
         assertThat(first.err())
                 .contains("missing: jdk maven; installing it with apt-get")
                 .contains("building RingKV")
-                .contains("preparing faster starts");
+                .contains("creating the class data archive");
         assertThat(installs(machine))
                 .containsExactly("apt-get -o DPkg::Lock::Timeout=300 install -y --no-install-recommends"
                         + " openjdk-17-jdk-headless maven");
@@ -47,7 +47,7 @@ final class FreshMachineTest {
         assertThat(installs(machine)).hasSize(1);
     }
 
-    /** The fear: without a locale each letter beyond ASCII becomes the same character, and keys that differ become one. */
+    /** Without a locale all non-ASCII letters become the same character, and different keys collide. */
     @Test
     void argumentsAreUtf8WhateverTheLocale() throws Exception {
         FreshMachine machine = machine(DEBIAN, ROOT).workingPackages();
@@ -79,14 +79,14 @@ final class FreshMachineTest {
 
     @Test
     void aMavenThatIsTooOldCountsAsMissing() throws Exception {
-        Finished finished = machine(DEBIAN, SOMEBODY).maven("3.6.3").run("ringkv", "version");
+        Finished finished = machine(DEBIAN, NON_ROOT).maven("3.6.3").run("ringkv", "version");
 
         assertThat(finished.err()).contains("missing: jdk maven");
     }
 
     @Test
     void otherUsersAreToldTheCommandAndNothingIsInstalled() throws Exception {
-        FreshMachine machine = machine(DEBIAN, SOMEBODY).workingPackages();
+        FreshMachine machine = machine(DEBIAN, NON_ROOT).workingPackages();
 
         Finished finished = machine.run("ringkv", "version");
 
@@ -112,7 +112,7 @@ final class FreshMachineTest {
     }
 
     @Test
-    void aFailedInstallationShowsItsLastWords() throws Exception {
+    void aFailedInstallationShowsItsOutput() throws Exception {
         FreshMachine machine = machine(DEBIAN, ROOT).program("apt-get", "echo 'E: no network' >&2; exit 100");
 
         Finished finished = machine.run("ringkv", "version");

@@ -25,7 +25,7 @@ final class PowerOffScriptTest {
             exec sleep 60
             """;
 
-    /** The fear: a process takes the lab's loss of power for its own death, and what it does after a real one is never tried. */
+    /** A simulated power loss must not look like a crash, or recovery from a real one would never be tested. */
     @Test
     void aHostHasAnotherBootIdAfterItsPowerFailedButNotAfterAKill(@TempDir Path directory) throws Exception {
         FreshMachine machine = new FreshMachine(directory, "ID=debian\n", 0)
