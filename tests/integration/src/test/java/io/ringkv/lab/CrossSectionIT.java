@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Some minutes of all workloads under all faults that this machine permits, on processes, with another seed each time: what
- * no list of cases has.
+ * Runs all workloads for some minutes on a cluster of processes, under all faults that this machine supports and with a
+ * new seed each time, to find what no fixed list of cases covers.
  */
 @EnabledOnOs(OS.LINUX)
 final class CrossSectionIT {
@@ -34,7 +34,7 @@ final class CrossSectionIT {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
-    void everyPromiseIsKeptUnderEveryFault() throws IOException {
+    void everyGuaranteeHoldsUnderEveryFault() throws IOException {
         long seed = Long.getLong("ringkv.seed", System.currentTimeMillis());
         System.out.println("scripts/ringkv lab run --workload mixed --nemesis all --time " + TIME + " --seed " + seed);
         Path run = directory.resolve("run");

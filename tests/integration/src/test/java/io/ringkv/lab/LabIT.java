@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The lab against real servers: what they do well it finds right, and what is wrong in a record it finds. */
+/** Runs the lab against real servers: correct behaviour passes, and a falsified history fails. */
 final class LabIT {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -59,7 +59,7 @@ final class LabIT {
         LoadOptions load = new LoadOptions(8, 2, 0, Duration.ofSeconds(20), 1);
         RunPlan plan = new RunPlan(WorkloadKind.MIXED, load, Duration.ofSeconds(4), 10, "mixed", 1_000_000);
 
-        RunResult result = new LabRun(cluster.endpoints(), plan, new OneKill(), new Silence()).run();
+        RunResult result = new LabRun(cluster.endpoints(), plan, new OneKill(), new SilentListener()).run();
 
         assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.OK);
         assertThat(result.checks()).extracting(CheckResult::subject).containsExactly(Subject.values());
@@ -74,7 +74,7 @@ final class LabIT {
         LoadOptions load = new LoadOptions(8, 2, 200, Duration.ofSeconds(20), 1);
         RunPlan plan = new RunPlan(WorkloadKind.COMMANDS, load, Duration.ofSeconds(3), 10, "commands", 1_000_000);
 
-        RunResult result = new LabRun(cluster.endpoints(), plan, FaultInjector.none(), new Silence()).run();
+        RunResult result = new LabRun(cluster.endpoints(), plan, FaultInjector.none(), new SilentListener()).run();
 
         assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.OK);
         assertThat(result.figures().failed() + result.figures().unknown())
@@ -180,7 +180,7 @@ final class LabIT {
     void refusesToShrinkWhatItCannotDoAgain() {
         assertThat(ringkv("lab", "run", "--shrink", "--endpoints", cluster.endpoints()))
                 .isEqualTo(2);
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("--shrink does the run again");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("--shrink repeats the run");
     }
 
     private int ringkv(String... words) {
@@ -206,7 +206,7 @@ final class LabIT {
         }
     }
 
-    private static final class Silence implements RunListener {
+    private static final class SilentListener implements RunListener {
         @Override
         public void say(String text) {}
 

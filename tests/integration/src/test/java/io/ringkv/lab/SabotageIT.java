@@ -11,8 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * What the lab is worth: it sees what is wrong. These need no faults, so that they are seen in some seconds; {@link
- * AllSabotagesIT} has all.
+ * Shows that the lab detects deliberate bugs. These need no faults and are detected in seconds; {@link AllSabotagesIT}
+ * covers all of them.
  */
 final class SabotageIT {
     @ParameterizedTest

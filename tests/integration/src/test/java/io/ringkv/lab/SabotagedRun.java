@@ -35,11 +35,12 @@ final class SabotagedRun {
         RunPlan plan = new RunPlan(run.workload(), load, time, run.keys(), sabotage.toString(), 1_000_000);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                 options, config -> ServerProcess.start(config, sabotage.server(config.label())))) {
-            return new LabRun(cluster.endpoints(), plan, FaultInjector.none(), new Silence(), sabotage::client).run();
+            return new LabRun(cluster.endpoints(), plan, FaultInjector.none(), new SilentListener(), sabotage::client)
+                    .run();
         }
     }
 
-    private static final class Silence implements RunListener {
+    private static final class SilentListener implements RunListener {
         @Override
         public void say(String text) {}
 

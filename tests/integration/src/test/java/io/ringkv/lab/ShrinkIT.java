@@ -14,7 +14,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A run that has broken a promise under faults is done again with fewer, as a user would have it. */
+/** A run that found a violation under faults is repeated with fewer faults. */
 @Tag("soak")
 @EnabledOnOs(OS.LINUX)
 final class ShrinkIT {

@@ -32,7 +32,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** One shard in memory that can be told to do wrong. Knows what the tests of the lab need. Safe for use by any thread. */
+/**
+ * An in-memory shard that can be told to misbehave; it implements only what the lab's tests need. Safe for use by any
+ * thread.
+ */
 public final class FakeStore implements InvocationHandler {
     private static final ShardId SHARD = new ShardId(1);
     private static final ClusterId CLUSTER = new ClusterId(new UUID(1, 2));

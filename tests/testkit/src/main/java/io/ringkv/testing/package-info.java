@@ -1,2 +1,2 @@
-/** The test kit, for users and for RingKV itself: clusters in one JVM, faults, checkers, load. */
+/** The test kit, for users and for RingKV itself: embedded clusters, link faults, history recording and checkers. */
 package io.ringkv.testing;

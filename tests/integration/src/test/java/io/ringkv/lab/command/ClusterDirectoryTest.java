@@ -54,7 +54,7 @@ final class ClusterDirectoryTest {
                 .isEqualTo(new MemberIds(List.of("s1", "s9", "s10"), List.of("m1"), 11));
     }
 
-    /** The fear: numbers of processes come again, and a stranger is taken for a server. */
+    /** Process ids are reused; an unrelated process must not be mistaken for a server. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void takesNoLaterProcessForAServer() throws IOException {
@@ -65,7 +65,7 @@ final class ClusterDirectoryTest {
     }
 
     @Test
-    void refusesFaultsWhenServersShareProcessesOrNobodyRuns() throws IOException {
+    void refusesFaultsWhenServersShareProcessesOrAreStopped() throws IOException {
         ClusterDirectory shared = cluster("PER_JVM=10\n");
         assertThatThrownBy(shared::running).isInstanceOf(RingKvException.class).hasMessageContaining("--per-jvm 1");
         member("m1", ALIVE);
@@ -74,13 +74,14 @@ final class ClusterDirectoryTest {
     }
 
     @Test
-    void knowsAddressesAndAbilities() throws IOException {
+    void knowsAddressesAndCapabilities() throws IOException {
         ClusterDirectory plain = cluster("NETWORK=\nDISKS=no\nCLOCKS=no\nSYNCS=no\n");
         assertThat(plain.endpoints()).isEqualTo("127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420,127.0.0.1:8400");
-        assertThat(plain.abilities()).isEmpty();
+        assertThat(plain.capabilities()).isEmpty();
         ClusterDirectory able = cluster("NETWORK=7\nDISKS=yes\nCLOCKS=no\nSYNCS=yes\n");
         assertThat(able.endpoints()).startsWith("10.77.7.1:7400,").endsWith(",10.77.7.121:8400");
-        assertThat(able.abilities()).containsExactlyInAnyOrder(Capability.NETWORKS, Capability.DISKS, Capability.SYNCS);
+        assertThat(able.capabilities())
+                .containsExactlyInAnyOrder(Capability.NETWORKS, Capability.DISKS, Capability.SYNCS);
     }
 
     @Test
@@ -90,7 +91,7 @@ final class ClusterDirectoryTest {
         member("m1", ALIVE);
         DamagedFile.assertReadOrRefused(directory.resolve("cluster.env"), () -> {
             ClusterDirectory read = ClusterDirectory.read(directory);
-            assertThat(read.endpoints() + read.abilities() + read.running()).isNotEmpty();
+            assertThat(read.endpoints() + read.capabilities() + read.running()).isNotEmpty();
         });
     }
 

@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** The commands that say what the lab has name all of it, to people and to programs. */
+/** The list commands name every workload, nemesis and sabotage, as text and as JSON. */
 final class LabListsTest {
     @Test
     void listNamesEveryWorkloadAndNemesis() {

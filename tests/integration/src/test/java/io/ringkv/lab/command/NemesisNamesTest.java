@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which faults somebody's cluster may meet. It does not run here, so that nothing comes of those that it may. */
+/** Which faults are allowed on a user's cluster. The cluster is not running here, so none is injected. */
 final class NemesisNamesTest {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -41,35 +41,38 @@ final class NemesisNamesTest {
         return CommandCall.run(said, said, Map.of("RINGKV_HOME", directory.toString()), words.toArray(new String[0]));
     }
 
-    /** The fear: somebody tries the lab on a cluster that matters, and loses data. */
+    /** Trying the lab on a cluster that matters must not lose data. */
     @Test
     void onARunningClusterOnlyWhatCanBeUndoneIsDoneUnlessItIsDispensable() {
         assertThat(run("churn,wipe,disk-error,corrupt,power")).isEqualTo(ExitCode.SAFETY.value());
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("--yes if it is dispensable");
+        assertThat(said.toString(StandardCharsets.UTF_8)).contains("pass --yes to allow this");
 
         assertThat(run("kill,wipe")).isEqualTo(ExitCode.UNAVAILABLE.value());
         assertThat(said.toString(StandardCharsets.UTF_8))
-                .contains("left out: wipe may cost a running cluster data", "run 0 servers and 0 managers");
+                .contains(
+                        "skipped: wipe may destroy data or remove servers of a running cluster",
+                        "is running 0 servers and 0 managers");
     }
 
     @Test
     void whatTheClusterWasNotMadeForIsLeftOut() {
         assertThat(run("partition")).isEqualTo(ExitCode.USAGE.value());
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("the cluster was made without --networks");
+        assertThat(said.toString(StandardCharsets.UTF_8)).contains("the cluster was created without --networks");
 
         assertThat(run("power", "--yes")).isEqualTo(ExitCode.USAGE.value());
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("the cluster was made without --disks");
+        assertThat(said.toString(StandardCharsets.UTF_8)).contains("the cluster was created without --disks");
     }
 
-    /** The fear: somebody asked for a fault, reads "ok", and it was never made. */
+    /** A user who reads "ok" must be told if a requested fault was never injected. */
     @Test
     void whatHasNoPlaceInThePlanIsNamed() {
         run("kill,restart", "--target", "leader");
-        assertThat(said.toString(StandardCharsets.UTF_8)).contains("left out: restart, which meets none of [leader]");
+        assertThat(said.toString(StandardCharsets.UTF_8))
+                .contains("skipped: restart, which cannot target any of [leader]");
 
         run("kill,stop,pause,restart,move,starve", "--time", "20s");
         assertThat(said.toString(StandardCharsets.UTF_8))
-                .containsPattern("left out: .*, for which --time 20s is too short");
+                .containsPattern("skipped: .*, for which --time 20s is too short");
     }
 
     @Test

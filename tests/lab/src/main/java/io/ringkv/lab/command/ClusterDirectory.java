@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** What {@code scripts/cluster} wrote into the directory of a cluster. Immutable, but for who runs at the moment. */
+/**
+ * Reads the directory of a cluster created by {@code scripts/cluster}. The settings are read once; which members are
+ * running is looked up on each call.
+ */
 final class ClusterDirectory {
     private static final int MOST_SERVERS = 8;
 
@@ -62,22 +65,22 @@ final class ClusterDirectory {
         return String.join(",", addresses);
     }
 
-    /** What it was made with. */
-    Set<Capability> abilities() {
-        Set<Capability> abilities = EnumSet.noneOf(Capability.class);
-        for (Capability ability : Capability.values()) {
-            String setting = ability == Capability.NETWORKS
+    /** The capabilities that the cluster was created with. */
+    Set<Capability> capabilities() {
+        Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
+        for (Capability capability : Capability.values()) {
+            String setting = capability == Capability.NETWORKS
                     ? settings.getOrDefault("NETWORK", "")
-                    : settings.getOrDefault(ability.toString().toUpperCase(Locale.ROOT), "no");
+                    : settings.getOrDefault(capability.toString().toUpperCase(Locale.ROOT), "no");
             if (!setting.isEmpty() && !setting.equals("no")) {
-                abilities.add(ability);
+                capabilities.add(capability);
             }
         }
-        return abilities;
+        return capabilities;
     }
 
     /**
-     * Who runs now.
+     * Returns the members that are running now.
      *
      * @throws RingKvException SAFETY_REFUSED if servers share processes, UNAVAILABLE if no server or no manager runs
      */
@@ -85,15 +88,15 @@ final class ClusterDirectory {
         if (number("PER_JVM") > 1) {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
-                    "Faults are for clusters whose servers have a process each: scripts/cluster up --per-jvm 1");
+                    "Faults need a cluster with one process per server. Create it with scripts/cluster up --per-jvm 1");
         }
         List<String> servers = running("s");
         List<String> managers = running("m");
         if (servers.isEmpty() || managers.isEmpty()) {
             throw new RingKvException(
                     ErrorCode.UNAVAILABLE,
-                    "Of the cluster in " + directory + " run " + servers.size() + " servers and " + managers.size()
-                            + " managers");
+                    "Faults need a running server and a running manager, but the cluster in " + directory
+                            + " is running " + servers.size() + " servers and " + managers.size() + " managers");
         }
         int last = numbers("s").stream().mapToInt(Integer::intValue).max().orElse(0);
         return new MemberIds(servers, managers, Math.max(last, number("SERVERS")) + 1);

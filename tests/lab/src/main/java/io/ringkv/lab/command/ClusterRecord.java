@@ -16,13 +16,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What the directory of a run keeps of a running cluster of {@code scripts/cluster}, which goes on after the run: its settings, and what
- * its members logged meanwhile. Used by one thread.
+ * Copies the settings of an existing {@code scripts/cluster} cluster, and what its members logged during a run, into
+ * the run directory. Used by one thread.
  */
 final class ClusterRecord {
     private static final String SETTINGS = "cluster.env";
     private static final String LOG = "log";
-    /** Of each log the end counts. */
+    /** Only the end of a longer log is copied. */
     private static final long MOST_BYTES = 64L << 20;
 
     private final Path cluster;
@@ -32,21 +32,21 @@ final class ClusterRecord {
         this.cluster = cluster;
     }
 
-    /** From now on what is logged counts. */
+    /** Remembers the current end of each log. */
     static ClusterRecord begin(Path cluster) throws IOException {
         ClusterRecord record = new ClusterRecord(cluster);
         record.forEachLog((member, log) -> record.begins.put(log, Files.size(log)));
         return record;
     }
 
-    /** Puts it into a directory, which is made. */
+    /** Copies the settings and the new log lines into a directory, which is created. */
     void keep(Path logs) throws IOException {
         Files.createDirectories(logs);
         Files.copy(cluster.resolve(SETTINGS), logs.resolve(SETTINGS), StandardCopyOption.REPLACE_EXISTING);
         forEachLog((member, log) -> {
             long end = Files.size(log);
             long begin = begins.getOrDefault(log, 0L);
-            // Shorter than before: it was begun anew.
+            // A log that is shorter than before was recreated.
             long from = Math.max(begin <= end ? begin : 0, end - MOST_BYTES);
             copy(log, from, end - from, logs.resolve(member + ".log"));
         });
@@ -85,7 +85,7 @@ final class ClusterRecord {
         }
     }
 
-    /** Asks a cluster what it is: versions, disks, clocks and whatever is wrong with it, as {@code ringkv doctor} says it. */
+    /** Saves the output of {@code ringkv doctor}: the cluster's versions, disks, clocks and problems. */
     static void examine(String endpoints, Path file) throws IOException {
         try (OutputStream out = Files.newOutputStream(file)) {
             CliContext context = new CliContext(

@@ -9,16 +9,16 @@ import org.jline.utils.Signals;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the first of some signals, such as Ctrl-C. The next one does what it would have done without this. Safe for use by
- * any thread.
+ * Intercepts the first signal, such as Ctrl-C, and leaves later ones to the previous handler. Safe for use by any
+ * thread.
  */
 final class FirstSignal implements AutoCloseable {
-    /** Who sends the same signal to a process and to its group, as {@code timeout} does, has one wish, not two. */
+    /** {@code timeout} signals both the process and its group; signals within this time count as one. */
     private static final long ECHO_MILLIS = 100;
 
     private final List<String> names;
     private final AtomicBoolean came = new AtomicBoolean();
-    /** Who took each signal before. */
+    /** The previous handler of each signal. */
     private final Map<String, @Nullable Object> before = new LinkedHashMap<>();
 
     /** @param names without SIG */

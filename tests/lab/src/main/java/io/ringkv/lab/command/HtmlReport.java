@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the report of a run: one page that needs nothing else. Threading: stateless. */
+/** Writes the report of a run as one self-contained HTML page. Threading: stateless. */
 final class HtmlReport {
     private static final String TEMPLATE = "report.html";
     private static final String PLACE = "\"RUN\"";
@@ -158,7 +158,7 @@ final class HtmlReport {
         return windows;
     }
 
-    /** After the begin of the load, in tenths. */
+    /** Milliseconds since the start of the load, rounded to tenths. */
     private static double millis(RunResult result, long nanos) {
         return Math.round((nanos - result.fromNanos()) / 1e5) / 10.0;
     }

@@ -19,13 +19,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code lab check}. */
+/** {@code lab check}: checks a recorded history. */
 @Command(
         name = "check",
         description = {
-            "Check a recorded history: JSON lines, or EDN as Jepsen writes it.",
-            "Exit code 0: every promise was kept. 8: one was broken; its proof is shown. 6: nobody knows, because the"
-                    + " checker gave up or there was nothing to check."
+            "Check a recorded history, in JSON lines or in Jepsen's EDN format.",
+            "Exit code 0: no violation. 8: a guarantee was violated; the proof is shown. 6: unknown, "
+                    + "because the checker gave up or there was nothing to check."
         },
         footer = {
             "",
@@ -34,15 +34,16 @@ import picocli.CommandLine.Parameters;
             "  ringkv lab check store/latest/history.edn --workload set -o json"
         })
 public final class LabCheckCommand extends RingKvTask {
-    @Parameters(paramLabel = "HISTORY", description = "The file.")
+    @Parameters(paramLabel = "HISTORY", description = "The history file.")
     @SuppressWarnings("NullAway.Init") // set by Picocli before run()
     private Path file;
 
     @Option(
             names = "--workload",
             paramLabel = "W",
-            description = "What read and add mean in a file of Jepsen's: ${COMPLETION-CANDIDATES}. Default: register,"
-                    + " which the lab's own files always are, whatever was run.")
+            description = "The workload of a Jepsen history, which defines what read and add mean: "
+                    + "${COMPLETION-CANDIDATES}. Default: register, which is correct for the lab's own files of "
+                    + "any workload.")
     private Dialect dialect = Dialect.REGISTER;
 
     @Override

@@ -13,10 +13,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code lab list}. */
+/** {@code lab list}: lists the workloads and nemeses. */
 @Command(
         name = "list",
-        description = "List the workloads of the lab, and what can be done to a cluster meanwhile.",
+        description = "List the lab's workloads and nemeses (kinds of fault).",
         footer = {"", "Examples:", "  ringkv lab list", "  ringkv lab list -o json"})
 public final class LabListCommand extends RingKvTask {
     @Override
@@ -51,14 +51,14 @@ public final class LabListCommand extends RingKvTask {
         console.table(table);
         console.line("");
         Table faults = new Table("NEMESIS", "WHAT IT DOES");
-        faults.row("none", "nothing is done to the cluster");
+        faults.row("none", "no faults");
         for (FaultKind kind : FaultKind.values()) {
             faults.row(
                     kind,
                     kind.description()
                             + kind.need().map(need -> " (needs " + need + ")").orElse(""));
         }
-        faults.row(FaultKind.ALL, "all of them, those left out that this machine does not permit");
+        faults.row(FaultKind.ALL, "all nemeses that this machine supports");
         console.table(faults);
         return 0;
     }

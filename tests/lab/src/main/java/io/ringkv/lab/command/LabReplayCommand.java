@@ -14,14 +14,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code lab replay}. */
+/** {@code lab replay}: repeats a run from its plan. */
 @Command(
         name = "replay",
         description = {
-            "Do a run again: the same workload, settings, seed and schedule of faults, on a new cluster if the first run"
-                    + " had one of its own. Which operations fall together is up to the machine: a rare failure may"
-                    + " take several replays.",
-            "Exit codes as of ringkv lab run."
+            "Repeat a run with the same workload, settings, seed and fault schedule. A run on a "
+                    + "temporary cluster gets a new one. The interleaving of operations is not deterministic, so "
+                    + "a rare failure may take several replays.",
+            "The exit codes are those of ringkv lab run."
         },
         footer = {
             "",
@@ -37,16 +37,14 @@ public final class LabReplayCommand extends RingKvTask {
     @Option(
             names = "--out",
             paramLabel = "DIR",
-            description =
-                    "Where history, verdict and report go; must not exist. Default: .ringkv/lab/ and a name made of"
-                            + " that of the run.")
+            description = "Directory for the history, verdict and report; must not exist. Default: a directory in "
+                    + ".ringkv/lab/ named after the original run.")
     private @Nullable Path out;
 
     @Option(
             names = "--yes",
-            description =
-                    "For a run on a running cluster: that cluster may lose data and servers again, if faults of the"
-                            + " run can cost them.")
+            description = "For a run on an existing cluster: allow the faults of the run that may destroy data or "
+                    + "remove servers.")
     private boolean dispensable;
 
     @Override
@@ -57,32 +55,32 @@ public final class LabReplayCommand extends RingKvTask {
         PlanDocument again = onPresentCluster(PlanDocument.read(run, name));
         RunDirectory directory =
                 RunDirectory.create(out, run.toAbsolutePath().normalize().getFileName() + "-again");
-        RunPrinter talk = new RunPrinter(console);
+        RunPrinter printer = new RunPrinter(console);
         RunResult result;
         try {
-            result = new PlannedRun(again, context().environment(), talk).run(directory);
+            result = new PlannedRun(again, context().environment(), printer).run(directory);
         } catch (OutOfMemoryError e) {
             return VerdictReport.tooLong(directory.history(), console);
         }
-        talk.print(again.plan(), result, directory.path());
+        printer.print(again.plan(), result, directory.path());
         return VerdictReport.exitCode(result.verdict()).value();
     }
 
-    /** There may be another cluster by now where the first run had one. */
+    /** The directory may hold a different cluster by now. */
     private PlanDocument onPresentCluster(PlanDocument document) {
         if (document.cluster().isEmpty()) {
             return document;
         }
-        List<FaultKind> harmful = document.schedule().stream()
+        List<FaultKind> destructive = document.schedule().stream()
                 .map(Fault::kind)
-                .filter(kind -> !kind.isHarmless())
+                .filter(kind -> !kind.isReversible())
                 .distinct()
                 .toList();
-        if (!harmful.isEmpty() && !dispensable) {
+        if (!destructive.isEmpty() && !dispensable) {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
-                    harmful + " may cost the cluster in " + document.cluster()
-                            + " data or servers: --yes if it is dispensable");
+                    destructive + " may destroy data or remove servers of the cluster in " + document.cluster()
+                            + "; pass --yes to allow this");
         }
         return document.at(ClusterDirectory.read(Path.of(document.cluster())).endpoints());
     }

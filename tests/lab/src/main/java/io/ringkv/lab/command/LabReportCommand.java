@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code lab report}. */
+/** {@code lab report}: regenerates the HTML report of a run. */
 @Command(
         name = "report",
-        description = "Write report.html of a run again, as this version draws it.",
+        description = "Regenerate the report.html of a run with this version's template.",
         footer = {"", "Examples:", "  ringkv lab report .ringkv/lab/register-kill-7"})
 public final class LabReportCommand extends RingKvTask {
     @Parameters(paramLabel = "RUN", description = "Directory of the run.")

@@ -29,17 +29,19 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code lab run}. */
+/** {@code lab run}: runs a workload under faults and checks the history. */
 @Command(
         name = "run",
         description = {
-            "Read and write all the time, record every operation, and check the whole history. With --nemesis or --servers"
-                    + " this happens on a cluster of processes of its own, which is broken meanwhile and thrown away"
-                    + " afterwards; without, on a running one, to which nothing is done. With --cluster and --nemesis the"
-                    + " faults are for that cluster, and each is undone.",
-            "Ctrl-C ends the load early, with a verdict on all that was recorded; a second one stops at once, without.",
-            "Exit code 0: every promise was kept. 8: one was broken, or more failed than --max-errors allows. 6: nobody"
-                    + " knows, because the checker gave up."
+            "Run a read and write workload, record every operation, and check the history. With "
+                    + "--nemesis or --servers the lab starts a temporary cluster of processes, injects the faults"
+                    + " into it, and removes it afterwards. Without them it uses a running cluster and injects no"
+                    + " faults. With --cluster and --nemesis it injects the faults into that cluster and undoes "
+                    + "each one.",
+            "Ctrl-C ends the load early and checks what was recorded. A second Ctrl-C stops "
+                    + "immediately, without a verdict.",
+            "Exit code 0: no violation. 8: a guarantee was violated, or more operations failed than "
+                    + "--max-errors allows. 6: unknown, because the checker gave up or the run had a problem."
         },
         footer = {
             "",
@@ -59,7 +61,7 @@ public final class LabRunCommand extends RingKvTask {
     @Option(
             names = "--workload",
             paramLabel = "W",
-            description = "What is done: ${COMPLETION-CANDIDATES}; see ringkv lab list. Default: register.")
+            description = "The workload: ${COMPLETION-CANDIDATES}; see ringkv lab list. Default: register.")
     private WorkloadKind workload = WorkloadKind.REGISTER;
 
     @Option(
@@ -67,9 +69,8 @@ public final class LabRunCommand extends RingKvTask {
             split = ",",
             preprocessor = LastList.class,
             paramLabel = "N",
-            description =
-                    "What is done to the cluster: none, all, or some of kill, partition, ... (ringkv lab list). Those that"
-                            + " this machine does not permit are left out. Default: none.")
+            description = "The faults to inject: none, all, or a list such as kill,partition (see ringkv lab list). "
+                    + "Faults that this machine does not support are skipped. Default: none.")
     private List<String> nemesis = List.of("none");
 
     @Option(
@@ -77,31 +78,35 @@ public final class LabRunCommand extends RingKvTask {
             split = ",",
             preprocessor = LastList.class,
             paramLabel = "T",
-            description = "Whom faults may meet: ${COMPLETION-CANDIDATES}. Default: all whom they can.")
+            description = "The members that faults may target: ${COMPLETION-CANDIDATES}. Default: all that each fault"
+                    + " supports.")
     private List<Target> targets = List.of(Target.values());
 
     @Option(
             names = "--servers",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Servers of a cluster of its own, 3 to 50. Default with a nemesis: 5.")
+            description = "Number of servers of the temporary cluster, 3 to 50. Default with a nemesis: 5.")
     private int servers;
 
-    @Option(names = "--time", paramLabel = "TIME", description = "How long, such as 60s. Default: 60s. At most 24h.")
+    @Option(
+            names = "--time",
+            paramLabel = "TIME",
+            description = "Duration of the load, such as 60s. Default: 60s. At most 24h.")
     private Duration time = Duration.ofSeconds(60);
 
     @Option(
             names = "--fault-time",
             paramLabel = "TIME",
             description =
-                    "How long each fault lasts before it is undone, such as 3s. Default: by chance, see ringkv lab list.")
+                    "How long each fault lasts before it is undone, such as 3s. Default: random, see ringkv lab list.")
     private Duration faultTime = Duration.ZERO;
 
     @Option(
             names = "--seed",
             paramLabel = "N",
             defaultValue = "1",
-            description = "Decides everything that is chosen by chance. Default: 1.")
+            description = "Seed for all random choices. Default: 1.")
     private long seed = 1;
 
     @Option(
@@ -114,88 +119,84 @@ public final class LabRunCommand extends RingKvTask {
     @Option(
             names = "--cluster",
             paramLabel = "DIR",
-            description = "A running cluster of scripts/cluster, by its directory.")
+            description = "Directory of a running cluster created by scripts/cluster.")
     private @Nullable Path cluster;
 
     @Option(
             names = "--yes",
-            description = "With --cluster: faults may cost that cluster data and servers. Without it those are left out"
-                    + " of which this is true: churn, wipe, disk-error, corrupt, power.")
+            description = "With --cluster: allow the faults that may destroy data or remove servers (churn, wipe, "
+                    + "disk-error, corrupt, power). Otherwise they are skipped.")
     private boolean dispensable;
 
     @Option(
             names = "--rate",
             paramLabel = "N",
             defaultValue = "0",
-            description =
-                    "Operations per second, whatever the cluster does. Default: each caller sends its next when it"
-                            + " has the answer to the last.")
+            description = "Operations started per second, however fast the cluster replies (open loop). Default: each"
+                    + " caller starts its next operation when the previous one completes.")
     private double rate;
 
     @Option(
             names = "--callers",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Operations under way at a time. Default: 16, with --rate 64.")
+            description = "Number of concurrent operations. Default: 16, or 64 with --rate.")
     private int callers;
 
     @Option(
             names = "--clients",
             paramLabel = "N",
             defaultValue = "2",
-            description = "Client instances the callers share. Default: 2.")
+            description = "Number of client instances that the callers share. Default: 2.")
     private int clients = 2;
 
     @Option(
             names = "--keys",
             paramLabel = "N",
             defaultValue = "20",
-            description = "Different keys, 10 or more; at least one per shard. Default: 20.")
+            description = "Number of keys, 10 or more; raised to at least one per shard. Default: 20.")
     private int keys = 20;
 
     @Option(
             names = "--timeout",
             paramLabel = "TIME",
-            description = "Within which an operation must succeed, the client's own retries included. Default: 5s.")
+            description = "Timeout of each operation, including the client's retries. Default: 5s.")
     private Duration timeout = Duration.ofSeconds(5);
 
     @Option(
             names = "--max-errors",
             paramLabel = "N",
             defaultValue = "-1",
-            description = "Operations that may fail or have an unknown outcome; with more the exit code is 8. Default:"
-                    + " any number.")
+            description = "Number of operations that may fail or have an unknown outcome; with more the exit code is "
+                    + "8. Default: unlimited.")
     private long maxErrors = -1;
 
     @Option(
             names = "--max-operations",
             paramLabel = "N",
             defaultValue = "2000000",
-            description = "The run ends early when so many have been recorded; a million takes about 200 MB. Default:"
-                    + " 2000000.")
+            description =
+                    "End the run early after this many operations; a million take about 200 MB. Default: 2000000.")
     private int maxOperations = 2_000_000;
 
     @Option(
             names = "--sabotage",
             paramLabel = "NAME",
-            description =
-                    "Use servers or clients in which one thing is wrong, to see that the lab notices: exit code 8. See"
-                            + " ringkv lab sabotages. Default for the other flags: what shows it.")
+            description = "Use servers or clients with a deliberate bug, to verify that the lab detects it (exit code"
+                    + " 8). See ringkv lab sabotages. The other flags default to a run that exposes the bug.")
     private String sabotage = "";
 
     @Option(
             names = "--out",
             paramLabel = "DIR",
-            description =
-                    "Where history, verdict and report go; must not exist. Default: .ringkv/lab/ and a name made of"
-                            + " workload, nemesis and seed.")
+            description = "Directory for the history, verdict and report; must not exist. Default: a directory in "
+                    + ".ringkv/lab/ named after the workload, nemesis and seed.")
     private @Nullable Path out;
 
     @Option(
             names = "--shrink",
-            description =
-                    "If a promise is broken under faults, look for fewer and shorter ones that do it too, as ringkv lab"
-                            + " shrink does.")
+            description = "After a violation under faults, search for a schedule with fewer and shorter faults that "
+                    + "reproduces it, as ringkv lab shrink does.")
     private boolean shrink;
 
     @Mixin
@@ -211,26 +212,28 @@ public final class LabRunCommand extends RingKvTask {
         if (ownCluster && (cluster != null || !endpoints.isEmpty())) {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
-                    "--servers is for a cluster of its own, and --nemesis for that or for one named by --cluster");
+                    "--servers needs a temporary cluster, and --nemesis needs a temporary cluster or --cluster."
+                            + " Neither can be combined with --endpoints, and --servers cannot be combined with --cluster");
         }
         if (shrink && !ownCluster) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "--shrink does the run again on new clusters: it needs --nemesis, and no --cluster or --endpoints");
+                    "--shrink repeats the run on new clusters, so it needs --nemesis and cannot be combined "
+                            + "with --cluster or --endpoints");
         }
         RunPlan plan = plan();
-        RunPrinter talk = new RunPrinter(console);
-        PlanDocument document = ownCluster ? onOwn(plan, talk) : onOther(plan, talk);
+        RunPrinter printer = new RunPrinter(console);
+        PlanDocument document = ownCluster ? onOwn(plan, printer) : onOther(plan, printer);
         RunDirectory directory = RunDirectory.create(out, name());
         PlannedRun planned =
-                new PlannedRun(document, context().environment(), talk).wanting(NemesisNames.kinds(nemesis));
+                new PlannedRun(document, context().environment(), printer).wanting(NemesisNames.kinds(nemesis));
         RunResult result;
         try {
             result = planned.run(directory);
         } catch (OutOfMemoryError e) {
             return VerdictReport.tooLong(directory.history(), console);
         }
-        talk.print(plan, result, directory.path());
+        printer.print(plan, result, directory.path());
         if (maxErrors >= 0 && result.figures().operations() - result.figures().succeeded() > maxErrors) {
             console.warn("more operations failed than --max-errors " + maxErrors + " allows");
             return ExitCode.UNHEALTHY.value();
@@ -240,51 +243,52 @@ public final class LabRunCommand extends RingKvTask {
                 long broken = RunShrinker.brokenMillis(result.checks(), result.fromNanos(), time.toMillis());
                 shrinking.shrink(document, broken, directory.path(), context().environment(), console);
             } else {
-                talk.say("to find fewer and shorter faults that do it too: ringkv lab shrink " + directory.path());
+                printer.say("to search for a smaller fault schedule that reproduces the violation: ringkv lab shrink "
+                        + directory.path());
             }
         }
         return VerdictReport.exitCode(result.verdict()).value();
     }
 
-    /** What was not said is done as it shows the sabotage. */
+    /** Options that were not given take the values of the run that exposes the sabotage. */
     private void takeStandardRun(StandardRun run) {
-        servers = isSaid("--servers") ? servers : run.servers();
-        workload = isSaid("--workload") ? workload : run.workload();
-        nemesis = isSaid("--nemesis") ? nemesis : List.of(run.nemesis().split(",", -1));
-        targets = isSaid("--target") ? targets : run.targets();
-        time = isSaid("--time") ? time : Duration.ofSeconds(run.seconds());
-        keys = isSaid("--keys") ? keys : run.keys();
-        rate = isSaid("--rate") ? rate : run.rate();
+        servers = isGiven("--servers") ? servers : run.servers();
+        workload = isGiven("--workload") ? workload : run.workload();
+        nemesis = isGiven("--nemesis") ? nemesis : List.of(run.nemesis().split(",", -1));
+        targets = isGiven("--target") ? targets : run.targets();
+        time = isGiven("--time") ? time : Duration.ofSeconds(run.seconds());
+        keys = isGiven("--keys") ? keys : run.keys();
+        rate = isGiven("--rate") ? rate : run.rate();
     }
 
-    private boolean isSaid(String option) {
+    private boolean isGiven(String option) {
         return spec().commandLine().getParseResult().hasMatchedOption(option);
     }
 
-    private PlanDocument onOwn(RunPlan plan, RunPrinter talk) throws IOException, InterruptedException {
+    private PlanDocument onOwn(RunPlan plan, RunPrinter printer) throws IOException, InterruptedException {
         int count = servers == 0 ? DEFAULT_SERVERS : servers;
         if (count < 3 || count > MOST_SERVERS) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT, "--servers " + count + " is out of bounds: 3 to " + MOST_SERVERS);
         }
-        List<FaultKind> kinds = NemesisNames.possible(nemesis, context().environment(), talk);
-        return new PlanDocument(plan, count, "", "", schedule(kinds, talk), sabotage);
+        List<FaultKind> kinds = NemesisNames.possible(nemesis, context().environment(), printer);
+        return new PlanDocument(plan, count, "", "", schedule(kinds, printer), sabotage);
     }
 
-    private PlanDocument onOther(RunPlan plan, RunPrinter talk) {
+    private PlanDocument onOther(RunPlan plan, RunPrinter printer) {
         if (cluster == null) {
             return new PlanDocument(plan, 0, endpoints(), "", List.of(), "");
         }
         ClusterDirectory named = ClusterDirectory.read(cluster);
-        List<FaultKind> kinds = NemesisNames.possibleOn(named, dispensable, nemesis, talk);
-        List<Fault> schedule = schedule(kinds, talk);
+        List<FaultKind> kinds = NemesisNames.possibleOn(named, dispensable, nemesis, printer);
+        List<Fault> schedule = schedule(kinds, printer);
         return new PlanDocument(
                 plan, 0, endpoints(), cluster.toAbsolutePath().normalize().toString(), schedule, "");
     }
 
-    private List<Fault> schedule(List<FaultKind> kinds, RunPrinter talk) {
+    private List<Fault> schedule(List<FaultKind> kinds, RunPrinter printer) {
         if (!kinds.isEmpty() && kinds.stream().allMatch(kind -> Collections.disjoint(kind.targets(), targets))) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "None of " + kinds + " meets any of " + targets);
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "None of " + kinds + " can target any of " + targets);
         }
         List<Fault> schedule =
                 FaultSchedule.plan(kinds, EnumSet.copyOf(targets), seed, time.toMillis(), faultTime.toMillis());
@@ -293,8 +297,8 @@ public final class LabRunCommand extends RingKvTask {
                     ErrorCode.INVALID_ARGUMENT,
                     "--time " + time.toSeconds() + "s is too short for a fault of " + kinds
                             + (faultTime.isZero()
-                                    ? "; 30s is enough for any"
-                                    : "; it takes 7s more than --fault-time"));
+                                    ? "; 30s is enough for any fault"
+                                    : "; it must be at least 7s longer than --fault-time"));
         }
         List<FaultKind> left = new ArrayList<>(kinds);
         schedule.forEach(fault -> left.remove(fault.kind()));
@@ -303,10 +307,10 @@ public final class LabRunCommand extends RingKvTask {
                 .toList();
         left.removeAll(unmet);
         if (!unmet.isEmpty()) {
-            talk.say("left out: " + NemesisNames.list(unmet) + ", which meets none of " + targets);
+            printer.say("skipped: " + NemesisNames.list(unmet) + ", which cannot target any of " + targets);
         }
         if (!left.isEmpty()) {
-            talk.say("left out: " + NemesisNames.list(left) + ", for which --time " + time.toSeconds()
+            printer.say("skipped: " + NemesisNames.list(left) + ", for which --time " + time.toSeconds()
                     + "s is too short");
         }
         return schedule;
@@ -332,7 +336,7 @@ public final class LabRunCommand extends RingKvTask {
     private String endpoints() {
         if (cluster != null) {
             if (!endpoints.isEmpty()) {
-                throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Say --endpoints or --cluster, not both");
+                throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Pass either --endpoints or --cluster, not both");
             }
             return ClusterDirectory.read(cluster).endpoints();
         }

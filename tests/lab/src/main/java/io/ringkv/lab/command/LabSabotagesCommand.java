@@ -11,10 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code lab sabotages}. */
+/** {@code lab sabotages}: lists the deliberate bugs that the lab can be tested against. */
 @Command(
         name = "sabotages",
-        description = "List the builds in which one thing is wrong, and what sees it.",
+        description = "List the deliberate bugs that --sabotage can enable, and the run that detects each.",
         footer = {
             "",
             "Examples:",
@@ -38,7 +38,7 @@ public final class LabSabotagesCommand extends RingKvTask {
             console.document(document);
             return 0;
         }
-        Table table = new Table("SABOTAGE", "WHAT IS WRONG", "SEEN BY");
+        Table table = new Table("SABOTAGE", "WHAT IS WRONG", "DETECTED BY");
         for (Sabotage sabotage : Sabotage.values()) {
             table.row(sabotage, sabotage.description(), sabotage.run());
         }

@@ -18,13 +18,13 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code lab shrink}. */
+/** {@code lab shrink}: minimizes the fault schedule of a run that found a violation. */
 @Command(
         name = "shrink",
         description = {
-            "Find out how little it takes: do a run that broke a promise again with fewer and shorter faults, and keep"
-                    + " the smallest that still breaks one, to be looked at and replayed.",
-            "Exit code 0: a smaller one was found. 6: none was, within the time."
+            "Minimize a failing run: repeat a run that found a violation with fewer and shorter faults,"
+                    + " and keep the smallest run that still finds one, for inspection and replay.",
+            "Exit code 0: a smaller failing run was found. 6: none was found in the time allowed."
         },
         footer = {
             "",
@@ -45,7 +45,8 @@ public final class LabShrinkCommand extends RingKvTask {
         PlanDocument plan = PlanDocument.read(run, "");
         if (plan.servers() == 0) {
             throw new RingKvException(
-                    ErrorCode.SAFETY_REFUSED, run + " was no run on a cluster of its own: only those are shrunk");
+                    ErrorCode.SAFETY_REFUSED,
+                    run + " did not run on a temporary cluster; only such runs can be shrunk");
         }
         Path history = run.resolve("history.jsonl");
         if (!Files.exists(history)) {
@@ -53,29 +54,29 @@ public final class LabShrinkCommand extends RingKvTask {
         }
         List<CheckResult> checks = Checkers.check(HistoryFiles.read(history, Dialect.REGISTER));
         if (Checkers.verdict(checks) != Verdict.VIOLATED) {
-            console.warn("the history of this run shows no broken promise; looking for one all the same");
+            console.warn("the history of this run shows no violation; searching for one anyway");
         }
         long broken = RunShrinker.brokenMillis(checks, 0, plan.plan().time().toMillis());
         boolean found = options.shrink(plan, broken, run, context().environment(), console);
         return (found ? ExitCode.OK : ExitCode.OUTCOME_UNKNOWN).value();
     }
 
-    /** How long and how hard to look. */
+    /** Options that limit the search. */
     static final class ShrinkOptions {
         @picocli.CommandLine.Option(
                 names = "--shrink-time",
                 paramLabel = "TIME",
-                description = "How long to look for a smaller schedule. Default: 10m.")
+                description = "How long to search for a smaller schedule. Default: 10m.")
         private Duration within = Duration.ofMinutes(10);
 
         @picocli.CommandLine.Option(
                 names = "--tries",
                 paramLabel = "N",
                 defaultValue = "2",
-                description = "How often a smaller schedule must keep all promises to be given up. Default: 2.")
+                description = "How many times a smaller schedule must pass before it is discarded. Default: 2.")
         private int tries = 2;
 
-        /** Looks for a smaller one, and leaves it beside the run, with "-small" behind its name. */
+        /** Searches for a smaller failing run and saves it next to the original, with the suffix "-small". */
         boolean shrink(
                 PlanDocument plan,
                 long brokenMillis,

@@ -16,68 +16,70 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Understands what {@code --nemesis} says. Threading: stateless. */
+/** Parses {@code --nemesis} and drops the faults that are not possible. Threading: stateless. */
 final class NemesisNames {
     private NemesisNames() {}
 
     /**
-     * The kinds that are named and possible here; those that are not are told.
+     * Returns the named kinds that this machine supports, and reports the others.
      *
-     * @throws RingKvException INVALID_ARGUMENT for a name that there is not, or if nothing of what is named is possible
+     * @throws RingKvException INVALID_ARGUMENT if a name is unknown, or none of the named kinds is supported
      */
-    static List<FaultKind> possible(List<String> names, Map<String, String> environment, RunPrinter talk)
+    static List<FaultKind> possible(List<String> names, Map<String, String> environment, RunPrinter printer)
             throws IOException, InterruptedException {
         Set<FaultKind> named = kinds(names);
-        return without(obstacles(named, environment), named, talk);
+        return without(obstacles(named, environment), named, printer);
     }
 
     /**
-     * The kinds that are named and possible on a running cluster.
+     * Returns the named kinds that are possible on an existing cluster.
      *
      * @param isDispensable whether the cluster may lose data and servers
-     * @throws RingKvException SAFETY_REFUSED if all that is named may cost data or servers, and they are not dispensable;
-     *     also as above
+     * @throws RingKvException SAFETY_REFUSED if all named kinds are destructive and the cluster is not dispensable;
+     *     INVALID_ARGUMENT as for {@link #possible}
      */
     static List<FaultKind> possibleOn(
-            ClusterDirectory cluster, boolean isDispensable, List<String> names, RunPrinter talk) {
+            ClusterDirectory cluster, boolean isDispensable, List<String> names, RunPrinter printer) {
         Set<FaultKind> named = kinds(names);
-        Set<FaultKind> harmful = EnumSet.noneOf(FaultKind.class);
-        named.stream().filter(kind -> !isDispensable && !kind.isHarmless()).forEach(harmful::add);
-        if (!harmful.isEmpty()) {
-            named.removeAll(harmful);
-            String said = list(harmful) + " may cost a running cluster data or servers: --yes if it is dispensable";
+        Set<FaultKind> destructive = EnumSet.noneOf(FaultKind.class);
+        named.stream().filter(kind -> !isDispensable && !kind.isReversible()).forEach(destructive::add);
+        if (!destructive.isEmpty()) {
+            named.removeAll(destructive);
+            String said = list(destructive)
+                    + " may destroy data or remove servers of a running cluster; pass --yes to allow this";
             if (named.isEmpty()) {
                 throw new RingKvException(ErrorCode.SAFETY_REFUSED, said);
             }
-            talk.say("left out: " + said);
+            printer.say("skipped: " + said);
         }
         Map<Capability, String> obstacles = new EnumMap<>(Capability.class);
-        Set<Capability> abilities = cluster.abilities();
+        Set<Capability> capabilities = cluster.capabilities();
         named.forEach(kind -> kind.need()
-                .filter(need -> !abilities.contains(need))
-                .ifPresent(need -> obstacles.put(need, "the cluster was made without " + need.flag())));
-        return without(obstacles, named, talk);
+                .filter(need -> !capabilities.contains(need))
+                .ifPresent(need -> obstacles.put(need, "the cluster was created without " + need.flag())));
+        return without(obstacles, named, printer);
     }
 
-    /** Names of kinds for people. */
+    /** Returns the names of the kinds, comma-separated. */
     static String list(Collection<FaultKind> kinds) {
         return kinds.stream().map(FaultKind::toString).collect(Collectors.joining(", "));
     }
 
-    private static List<FaultKind> without(Map<Capability, String> obstacles, Set<FaultKind> named, RunPrinter talk) {
+    private static List<FaultKind> without(
+            Map<Capability, String> obstacles, Set<FaultKind> named, RunPrinter printer) {
         List<FaultKind> possible = named.stream()
                 .filter(kind ->
                         kind.need().map(need -> !obstacles.containsKey(need)).orElse(true))
                 .toList();
-        obstacles.forEach((ability, obstacle) -> {
+        obstacles.forEach((capability, obstacle) -> {
             String out = named.stream()
-                    .filter(kind -> kind.need().filter(ability::equals).isPresent())
+                    .filter(kind -> kind.need().filter(capability::equals).isPresent())
                     .map(FaultKind::toString)
                     .collect(Collectors.joining(", "));
             if (possible.isEmpty()) {
                 throw new RingKvException(ErrorCode.INVALID_ARGUMENT, out + " is not possible here: " + obstacle);
             }
-            talk.say("left out: " + out + ", because " + obstacle);
+            printer.say("skipped: " + out + ", because " + obstacle);
         });
         return possible;
     }
@@ -85,7 +87,7 @@ final class NemesisNames {
     /**
      * The kinds that are named, possible or not.
      *
-     * @throws RingKvException INVALID_ARGUMENT for a name that there is not
+     * @throws RingKvException INVALID_ARGUMENT if a name is unknown
      */
     static Set<FaultKind> kinds(List<String> names) {
         Set<FaultKind> kinds = EnumSet.noneOf(FaultKind.class);
@@ -98,7 +100,7 @@ final class NemesisNames {
             } else if (!name.equals("none")) {
                 throw new RingKvException(
                         ErrorCode.INVALID_ARGUMENT,
-                        "There is no nemesis '" + name + "'; there are none, all, "
+                        "There is no nemesis '" + name + "'; expected one of: none, all, "
                                 + Stream.of(FaultKind.values())
                                         .map(FaultKind::toString)
                                         .collect(Collectors.joining(", ")));
@@ -114,10 +116,10 @@ final class NemesisNames {
         kinds.forEach(kind -> kind.need().ifPresent(needed::add));
         if (!needed.isEmpty()) {
             Path script = TemporaryCluster.script(environment);
-            for (Capability ability : needed) {
-                String obstacle = ProcessCluster.obstacle(script, ability);
+            for (Capability capability : needed) {
+                String obstacle = ProcessCluster.obstacle(script, capability);
                 if (!obstacle.isEmpty()) {
-                    obstacles.put(ability, obstacle);
+                    obstacles.put(capability, obstacle);
                 }
             }
         }

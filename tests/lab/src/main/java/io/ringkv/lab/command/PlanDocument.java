@@ -25,14 +25,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a run is going to do, as {@code run.json} holds it: enough to do it again. Immutable.
+ * The plan of a run as stored in {@code run.json}, with everything needed to replay it. Immutable.
  *
- * @param plan of the load
- * @param servers of a cluster of its own; 0 if it is on another
+ * @param plan the load
+ * @param servers number of servers of the temporary cluster; 0 for an existing cluster
  * @param endpoints of the cluster
- * @param cluster directory of a running cluster that the faults are for; empty if they are for one of its own
- * @param schedule of faults
- * @param sabotage what is wrong with the servers or clients; empty if nothing is
+ * @param cluster directory of the existing cluster that gets the faults; empty for a temporary cluster
+ * @param schedule the faults
+ * @param sabotage name of the deliberate bug in the servers or clients; empty if there is none
  */
 record PlanDocument(
         RunPlan plan, int servers, String endpoints, String cluster, List<Fault> schedule, String sabotage) {
@@ -107,7 +107,7 @@ record PlanDocument(
             if (JsonReader.read(Files.readString(file)) instanceof Map<?, ?> map) {
                 return of(map, name);
             }
-            throw new IOException("no object");
+            throw new IOException("the JSON value is not an object");
         } catch (NoSuchFileException e) {
             throw new RingKvException(ErrorCode.NOT_FOUND, "There is no run in " + directory + ": it has no " + FILE);
         } catch (IOException | IllegalArgumentException | ArithmeticException e) {
@@ -132,7 +132,7 @@ record PlanDocument(
         List<Fault> schedule = new ArrayList<>();
         for (Object fault : value(map, "schedule", List.class)) {
             if (!(fault instanceof Map<?, ?> fields)) {
-                throw new IllegalArgumentException("a fault is no object");
+                throw new IllegalArgumentException("a fault is not a JSON object");
             }
             schedule.add(fault(fields));
         }

@@ -25,19 +25,19 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
-/** Does what a plan says, on a cluster of its own or on another, and leaves its record in a directory. Used once. */
+/** Executes a plan on a temporary or an existing cluster, and writes the results to a run directory. Used once. */
 final class PlannedRun {
     private final PlanDocument document;
     private final Map<String, String> environment;
-    private final RunPrinter talk;
+    private final RunPrinter printer;
     private final FirstSignal signal = new FirstSignal("INT", "TERM");
     private final Set<String> wanted = new TreeSet<>();
     private boolean trial;
 
-    PlannedRun(PlanDocument document, Map<String, String> environment, RunPrinter talk) {
+    PlannedRun(PlanDocument document, Map<String, String> environment, RunPrinter printer) {
         this.document = document;
         this.environment = environment;
-        this.talk = talk;
+        this.printer = printer;
         wanted.addAll(FaultKind.names(document.schedule()));
     }
 
@@ -46,19 +46,24 @@ final class PlannedRun {
         return workload + "." + seed + "." + Long.toString(System.currentTimeMillis(), 36);
     }
 
-    /** It is one of many: the cluster is thrown away also if a promise was broken, and a signal ends all of them at once. */
+    /**
+     * Marks this run as a trial of the shrinker: the cluster is removed even after a violation, and a signal ends the
+     * whole search immediately.
+     */
     PlannedRun asTrial() {
         trial = true;
         return this;
     }
 
-    /** Somebody asked for these faults: those that were not made are named in the result, also if they have no place in the plan. */
+    /**
+     * Adds the faults that the user requested. The result names those never injected, even if they were not scheduled.
+     */
     PlannedRun wanting(Set<FaultKind> kinds) {
         kinds.forEach(kind -> wanted.add(kind.toString()));
         return this;
     }
 
-    /** Whether somebody wanted it to end early. */
+    /** Whether a signal ended the load early. */
     boolean wasInterrupted() {
         return signal.came();
     }
@@ -69,11 +74,11 @@ final class PlannedRun {
     }
 
     /** Its record is on the disk before anything else can go wrong. */
-    private RunResult run(RunDirectory directory, String endpoints, FaultInjector disturbance) throws Exception {
-        RunListener listener = new Keeping(directory);
+    private RunResult run(RunDirectory directory, String endpoints, FaultInjector injector) throws Exception {
+        RunListener listener = new ProgressListener(directory);
         ClusterRecord.examine(endpoints, directory.path().resolve("doctor.json"));
         try (signal) {
-            RunResult result = new LabRun(endpoints, document.plan(), disturbance, listener, client())
+            RunResult result = new LabRun(endpoints, document.plan(), injector, listener, client())
                     .run()
                     .without(wanted);
             directory.writeResult(document.plan(), result);
@@ -96,22 +101,22 @@ final class PlannedRun {
         }
     }
 
-    /** Breaks a cluster that is somebody's: whatever becomes of the run, the fault under way is undone. */
+    /** Injects faults into the user's cluster. However the run ends, the active fault is undone. */
     private RunResult onNamedCluster(RunDirectory directory) throws Exception {
         Path place = Path.of(document.cluster());
         ProcessCluster named = new ProcessCluster(
                 TemporaryCluster.script(environment), place, directory.path().resolve("cluster.log"), Map.of());
         try (RingKvClient observer = RingKvClient.connect(ClientOptions.of(document.endpoints()))) {
             MemberIds members = ClusterDirectory.read(place).running();
-            Nemesis faults = new Nemesis(named, document.schedule(), observer, members, talk::fault);
-            Thread atExit = new Thread(faults::breakOff, "lab-undo");
+            Nemesis faults = new Nemesis(named, document.schedule(), observer, members, printer::fault);
+            Thread atExit = new Thread(faults::abort, "lab-undo");
             Runtime.getRuntime().addShutdownHook(atExit);
-            talk.say(document.schedule().size() + " faults are scheduled for " + String.join(", ", members.servers())
+            printer.say(document.schedule().size() + " faults are scheduled for " + String.join(", ", members.servers())
                     + " and " + String.join(", ", members.managers()) + " in " + place);
             try {
                 return run(directory, document.endpoints(), faults);
             } finally {
-                faults.breakOff();
+                faults.abort();
                 sayWhetherHealed(faults);
                 forget(atExit);
             }
@@ -122,13 +127,13 @@ final class PlannedRun {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            return; // this process ends already, and the hook runs
+            return; // the JVM is already shutting down, and the hook runs
         }
     }
 
     private void sayWhetherHealed(Nemesis faults) {
         if (faults.healedMillis() >= 0) {
-            talk.say("the cluster was whole " + faults.healedMillis() + " ms after the last operation");
+            printer.say("the cluster was healthy " + faults.healedMillis() + " ms after the last operation");
         }
     }
 
@@ -136,37 +141,37 @@ final class PlannedRun {
         return document.sabotage().isEmpty() ? UnaryOperator.identity() : SabotageNames.of(document.sabotage())::client;
     }
 
-    private boolean writesThrough() {
+    private boolean fsyncs() {
         return document.sabotage().isEmpty()
-                || SabotageNames.of(document.sabotage()).writesThrough();
+                || SabotageNames.of(document.sabotage()).fsyncs();
     }
 
     private RunResult onOwnCluster(RunDirectory directory) throws Exception {
         int servers = document.servers();
         int managers = TemporaryCluster.managers();
-        Set<Capability> abilities = EnumSet.noneOf(Capability.class);
+        Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
         for (Fault fault : document.schedule()) {
-            fault.kind().need().ifPresent(abilities::add);
+            fault.kind().need().ifPresent(capabilities::add);
         }
-        if (!writesThrough()) {
-            abilities.add(Capability.SYNCS);
+        if (!fsyncs()) {
+            capabilities.add(Capability.SYNCS);
         }
-        talk.say("starting " + servers + " servers and " + managers + " managers in " + directory.path()
-                + (abilities.isEmpty() ? "" : ", with " + abilities));
+        printer.say("starting " + servers + " servers and " + managers + " managers in " + directory.path()
+                + (capabilities.isEmpty() ? "" : ", with " + capabilities));
         Map<String, String> settings = TemporaryCluster.settings(document, environment);
         directory.writeEnvironment(settings);
-        try (ProcessCluster own = TemporaryCluster.start(directory.path(), document, abilities, settings)) {
-            if (!writesThrough()) {
+        try (ProcessCluster own = TemporaryCluster.start(directory.path(), document, capabilities, settings)) {
+            if (!fsyncs()) {
                 own.command(List.of("sync", "never", "servers"));
             }
             String addresses = ClusterDirectory.read(own.directory()).endpoints();
             new PlanDocument(document.plan(), servers, addresses, "", document.schedule(), document.sabotage())
                     .write(directory.path());
-            talk.say(document.schedule().size() + " faults are scheduled");
+            printer.say(document.schedule().size() + " faults are scheduled");
             RunResult result;
             try (RingKvClient observer = RingKvClient.connect(ClientOptions.of(addresses))) {
                 Nemesis faults = new Nemesis(
-                        own, document.schedule(), observer, MemberIds.first(servers, managers), talk::fault);
+                        own, document.schedule(), observer, MemberIds.first(servers, managers), printer::fault);
                 result = run(directory, addresses, faults);
                 sayWhetherHealed(faults);
             }
@@ -174,20 +179,20 @@ final class PlannedRun {
                 try {
                     own.destroyKeepingLogs(directory.logs());
                 } catch (IOException e) {
-                    talk.say("the cluster could not be removed: " + e.getMessage()); // which changes no verdict
+                    printer.say("the cluster could not be removed: " + e.getMessage()); // which changes no verdict
                 }
             } else {
-                talk.say("the data of the cluster is kept in " + own.directory());
+                printer.say("the data of the cluster is kept in " + own.directory());
             }
             return result;
         }
     }
 
-    /** Writes the history as soon as there is one: to look at a long one takes memory, which may not be there. */
-    private final class Keeping implements RunListener {
+    /** Writes the history as soon as it is complete, because checking a long history may run out of memory. */
+    private final class ProgressListener implements RunListener {
         private final RunDirectory directory;
 
-        Keeping(RunDirectory directory) {
+        ProgressListener(RunDirectory directory) {
             this.directory = directory;
         }
 
@@ -196,19 +201,19 @@ final class PlannedRun {
             if (!trial) {
                 signal.take(() -> {
                     end.run();
-                    talk.warn("the load is over, the verdict follows; press Ctrl-C again to stop at once");
+                    printer.warn("the load has ended and the verdict follows; press Ctrl-C again to stop immediately");
                 });
             }
         }
 
         @Override
         public void say(String text) {
-            talk.say(text);
+            printer.say(text);
         }
 
         @Override
         public void second(int number, LiveCounts.Second counts) {
-            talk.second(number, counts);
+            printer.second(number, counts);
         }
 
         @Override

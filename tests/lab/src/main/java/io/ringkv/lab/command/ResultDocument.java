@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a run for programs. Threading: stateless. */
+/** Converts the result of a run into its JSON document. Threading: stateless. */
 final class ResultDocument {
     private ResultDocument() {}
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The directory of one run: everything needed to judge it again, and to run it again. Used by one thread. */
+/** The directory of one run, which holds everything needed to check it again and to replay it. Used by one thread. */
 final class RunDirectory {
     private static final Path DEFAULT_ROOT = Path.of(".ringkv", "lab");
     private static final String REPORT_DATA = "report.json";
@@ -43,7 +43,8 @@ final class RunDirectory {
                 return new RunDirectory(Files.createDirectory(wanted));
             } catch (FileAlreadyExistsException e) {
                 throw new RingKvException(
-                        ErrorCode.INVALID_ARGUMENT, "--out " + wanted + " exists already; a run never overwrites");
+                        ErrorCode.INVALID_ARGUMENT,
+                        "--out " + wanted + " already exists; a run never overwrites a directory");
             }
         }
         Files.createDirectories(DEFAULT_ROOT);
@@ -62,7 +63,7 @@ final class RunDirectory {
         return path;
     }
 
-    /** Writes the variables by which RingKV was told something; they count for the processes of the cluster, too. */
+    /** Writes the {@code RINGKV_} environment variables, which also apply to the processes of the cluster. */
     void writeEnvironment(Map<String, String> environment) throws IOException {
         List<String> lines = environment.entrySet().stream()
                 .filter(variable -> variable.getKey().startsWith("RINGKV_"))

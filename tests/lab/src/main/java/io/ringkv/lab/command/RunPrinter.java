@@ -14,7 +14,7 @@ import java.util.function.DoubleUnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a person what a run does, and what came of it. Used by one thread. */
+/** Prints the progress and the result of a run. Used by one thread. */
 class RunPrinter implements RunListener {
     private final Console console;
 
@@ -27,12 +27,12 @@ class RunPrinter implements RunListener {
         console.say(text);
     }
 
-    /** Says what must be heard. Any thread. */
+    /** Prints a warning. Any thread. */
     void warn(String text) {
         console.warn(text);
     }
 
-    /** Something is done to the cluster. */
+    /** Prints the injection or undoing of a fault. */
     void fault(String what) {
         console.say(console.yellow("        >>> " + what));
     }
@@ -98,7 +98,7 @@ class RunPrinter implements RunListener {
                                 + number(100 * worst.getValue().successRate(), 3) + " % of its "
                                 + worst.getValue().operations() + " operations succeeded"));
         result.failovers().forEach(this::tell);
-        line("leaders", result.leaderChanges() + " times a shard got another one");
+        line("leaders", result.leaderChanges() + " leader changes");
         line(
                 "retries",
                 result.clientRetries() + " by the clients"
@@ -118,15 +118,16 @@ class RunPrinter implements RunListener {
     private void tell(String fault, Failover failover) {
         line(
                 "failover",
-                failover.count() + " times a shard that was written to lost its leader to " + fault
+                failover.count() + " times a shard under write load lost its leader to " + fault
                         + ": no successful write for "
                         + percentiles(failover::gapMillis)
                         + (failover.unended() == 0
                                 ? ""
-                                : "; " + failover.unended() + " still without one at the next fault"));
+                                : "; " + failover.unended() + " had not recovered by the next fault"));
         line(
                 "",
-                "other shards meanwhile: none for " + percentiles(failover::usualGapMillis) + "; latency p99 "
+                "other shards meanwhile: no successful write for " + percentiles(failover::usualGapMillis)
+                        + "; latency p99 "
                         + number(failover.otherMillis(99), 0) + " ms, " + failover.othersFailed() + " of "
                         + (failover.others() + failover.othersFailed()) + " operations failed");
     }

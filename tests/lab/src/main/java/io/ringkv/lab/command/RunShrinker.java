@@ -21,11 +21,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Does a run that has broken a promise again and again, with fewer and shorter faults, and keeps the smallest that still breaks
- * one. Used once, by one thread.
+ * Repeats a run that found a violation with fewer and shorter faults, and keeps the smallest run that still finds one.
+ * Used once, by one thread.
  */
 final class RunShrinker {
-    /** Before anything is known of how long the cluster takes to start and to heal. */
+    /** The initial estimate of how long the cluster takes to start and to heal. */
     private static final long OVERHEAD_GUESS_MILLIS = 20_000;
 
     private final PlanDocument original;
@@ -44,7 +44,7 @@ final class RunShrinker {
         this.within = within;
     }
 
-    /** When the first promise was broken, in ms from a time of the history; the other time if that is not known. */
+    /** Time of the first violation in ms after {@code fromNanos}, or {@code otherwiseMillis} if there is none. */
     static long brokenMillis(List<CheckResult> checks, long fromNanos, long otherwiseMillis) {
         return checks.stream()
                 .flatMap(check -> check.violations().stream())
@@ -57,8 +57,8 @@ final class RunShrinker {
     /**
      * Searches.
      *
-     * @param brokenMillis when the original run broke a promise
-     * @param tries how often a schedule must keep all promises to be given up
+     * @param brokenMillis when the original run had its first violation
+     * @param tries how often a schedule must pass before it is discarded
      * @param result directory of the run that will hold the smallest one; must not exist
      * @return whether a smaller one was found
      */
@@ -69,20 +69,20 @@ final class RunShrinker {
         for (int number = 1; ; number++) {
             Optional<Trial> next = shrinker.next();
             if (next.isEmpty()) {
-                console.say("nothing is left to try");
+                console.say("no smaller schedule is left to try");
                 break;
             }
             Trial trial = next.get();
             long leftMillis = within.toMillis() - elapsedMillis();
             if (trial.timeMillis() + overheadMillis > leftMillis) {
-                console.say("time is over");
+                console.say("--shrink-time is used up");
                 break;
             }
             attempt(shrinker, trial, result.resolveSibling(result.getFileName() + ".try" + number));
         }
         Path smallest = kept;
         if (smallest == null) {
-            console.line("no smaller schedule broke a promise within " + within.toSeconds() + " s");
+            console.line("no smaller schedule reproduced a violation within " + within.toSeconds() + " s");
             return false;
         }
         Files.move(smallest, result);
@@ -101,18 +101,18 @@ final class RunShrinker {
         RunResult result = outcome(trial, directory);
         overheadMillis = Math.max(overheadMillis, elapsedMillis() - start - trial.timeMillis());
         if (result != null && result.verdict() == Verdict.VIOLATED) {
-            console.say(console.yellow("  a promise was broken"));
+            console.say(console.yellow("  violation reproduced"));
             shrinker.broke(brokenMillis(result.checks(), result.fromNanos(), trial.timeMillis()));
             forget(kept);
             kept = directory;
         } else {
-            console.say("  " + (result == null ? "it did not come to an end" : result.verdict()));
+            console.say("  " + (result == null ? "the run did not finish" : result.verdict()));
             shrinker.kept();
             forget(directory);
         }
     }
 
-    /** What came of it; null if the cluster did not start or heal, which says nothing of promises. */
+    /** Returns the result, or null if the cluster did not start or heal, which proves nothing. */
     private @Nullable RunResult outcome(Trial trial, Path directory) throws Exception {
         RunDirectory made = RunDirectory.create(directory, "");
         PlanDocument plan = original.with(trial.faults(), Duration.ofMillis(trial.timeMillis()));
@@ -140,7 +140,7 @@ final class RunShrinker {
         return Math.round(millis / 100.0) / 10.0 + " s";
     }
 
-    /** Says nothing of single runs. */
+    /** Suppresses the progress output of individual runs. */
     private static final class Quiet extends RunPrinter {
         Quiet(Console console) {
             super(console);

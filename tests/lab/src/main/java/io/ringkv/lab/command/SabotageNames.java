@@ -4,7 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.sabotage.Sabotage;
 
-/** Understands what {@code --sabotage} says. Threading: stateless. */
+/** Parses {@code --sabotage}. Threading: stateless. */
 public final class SabotageNames {
     private SabotageNames() {}
 

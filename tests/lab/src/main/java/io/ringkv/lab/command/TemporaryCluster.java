@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Starts the cluster that a run may break. Threading: stateless. */
+/** Starts the temporary cluster of a run. Threading: stateless. */
 final class TemporaryCluster {
     private static final int MANAGERS = 3;
     private static final int LOWEST_PORT = 20_000;
@@ -36,7 +36,7 @@ final class TemporaryCluster {
     static Map<String, String> settings(PlanDocument document, Map<String, String> environment) {
         Map<String, String> settings = new TreeMap<>(environment);
         settings.putIfAbsent("RINGKV_HEAP", HEAP);
-        // Each process is young, and there are more of them than processors: better code comes too late to be of use.
+        // The processes are short-lived and outnumber the cores, so the C2 JIT compiler would not pay off.
         settings.putIfAbsent("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
         if (!document.sabotage().isEmpty()) {
             settings.put("CLUSTER_SERVER_COMMAND", "lab server --sabotage " + document.sabotage());
@@ -52,18 +52,18 @@ final class TemporaryCluster {
      * @throws RingKvException if it does not become so
      */
     static ProcessCluster start(
-            Path run, PlanDocument document, Set<Capability> abilities, Map<String, String> settings)
+            Path run, PlanDocument document, Set<Capability> capabilities, Map<String, String> settings)
             throws InterruptedException {
         ProcessCluster cluster = new ProcessCluster(
                 script(settings), run.resolve("cluster").toAbsolutePath(), run.resolve("cluster.log"), settings);
         try {
-            // Many servers share processes, but faults are for single ones.
+            // With many servers scripts/cluster shares processes by default, but faults target single servers.
             List<String> more = document.schedule().isEmpty() ? List.of() : List.of("--per-jvm", "1");
-            cluster.up(document.servers(), MANAGERS, freePorts(document.servers()), abilities, more);
+            cluster.up(document.servers(), MANAGERS, freePorts(document.servers()), capabilities, more);
             return cluster;
         } catch (IOException e) {
             cluster.close();
-            throw new RingKvException(ErrorCode.UNAVAILABLE, "The throw-away cluster did not start", e);
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "The temporary cluster did not start", e);
         }
     }
 
@@ -75,7 +75,7 @@ final class TemporaryCluster {
         if (script == null || !Files.isExecutable(script)) {
             throw new RingKvException(
                     ErrorCode.NOT_FOUND,
-                    "There is no script bin/cluster beside the libraries; start the lab by scripts/ringkv");
+                    "The script bin/cluster was not found next to the libraries; start the lab with scripts/ringkv");
         }
         return script;
     }

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** Says what checkers found: for people, for programs, and as an exit code. Threading: stateless. */
+/** Converts checker results into text, JSON and an exit code. Threading: stateless. */
 final class VerdictReport {
     private VerdictReport() {}
 
@@ -29,7 +29,8 @@ final class VerdictReport {
 
     /** Says that a history is too long for the memory there is, and returns the exit code for that. */
     static int tooLong(Path history, Console console) {
-        console.warn("there was too little memory to check the history; with more: RINGKV_HEAP=8g ringkv lab check "
+        console.warn("not enough memory to check the history; check it with a larger heap: RINGKV_HEAP=8g ringkv"
+                + " lab check "
                 + history);
         return ExitCode.OUTCOME_UNKNOWN.value();
     }
@@ -78,7 +79,7 @@ final class VerdictReport {
         };
     }
 
-    /** The same for programs. */
+    /** Converts the results for JSON output. */
     static List<Object> describe(List<CheckResult> results) {
         List<Object> described = new ArrayList<>();
         for (CheckResult result : results) {

@@ -2,7 +2,10 @@ package io.ringkv.lab.nemesis;
 
 import java.util.Locale;
 
-/** What a cluster of processes must be made with for some faults; not every machine permits all of it. */
+/**
+ * A feature that a process cluster must be created with to support certain faults. Not every machine supports all of
+ * them.
+ */
 public enum Capability {
     /** A network namespace per process: Linux, root. */
     NETWORKS,
@@ -10,9 +13,9 @@ public enum Capability {
     DISKS,
     /** A wall clock per process: libfaketime. */
     CLOCKS,
-    /** A say in what is written through to the disk: Linux, a C compiler. */
+    /** Control over fsync: Linux, a C compiler. */
     SYNCS,
-    /** Servers that the test kit starts, with a say in when instructions reach them: any machine. */
+    /** Control over when the manager's instructions reach the servers: any machine. */
     INSTRUCTIONS;
 
     /** Flag of {@code scripts/cluster up} that makes a cluster with it. */

@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A fault that one command of {@code scripts/cluster} makes, and another undoes. Immutable.
+ * A fault that one {@code scripts/cluster} command injects and another undoes. Immutable.
  *
- * @param words how and whom
- * @param inflicting command that makes it
- * @param reverting command that undoes it
+ * @param words the variant and the affected members
+ * @param inflicting the command that injects it
+ * @param reverting the command that undoes it
  */
 record CommandFault(ProcessCluster cluster, List<String> words, List<String> inflicting, List<String> reverting)
         implements FaultAction {

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A file of a server or manager is damaged while it does not run. It must be repaired from the others, or the member must refuse
- * to start; then it is replaced by one that begins with nothing.
+ * Damages a file of a stopped server or manager. The member must either repair it from its peers or refuse to start; in
+ * that case it is replaced by an empty member.
  */
 final class Corruption implements FaultAction {
     private static final String REFUSED_AFTER_SECONDS = "40";
@@ -59,10 +59,10 @@ final class Corruption implements FaultAction {
             start();
         }
         if (started) {
-            rejoin.awaitWhole();
+            rejoin.awaitHealthy();
             return;
         }
-        cluster.note(member + " refuses to start with the damaged file; it is replaced, and joins with nothing");
+        cluster.note(member + " refuses to start with the damaged file; it is wiped and rejoins empty");
         cluster.tryCommand(List.of("kill", member));
         cluster.command(List.of("wipe", member));
         rejoin.perform(member);

@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Ways to damage a file of a server that does not run. */
+/** The ways in which a file of a stopped member can be damaged. */
 enum Damage {
-    /** One bit is another. */
+    /** One bit is flipped. */
     FLIP {
         @Override
         String apply(Path file, SplittableRandom random) throws IOException {
@@ -34,7 +34,7 @@ enum Damage {
             }
         }
     },
-    /** The end is missing. */
+    /** The file is truncated. */
     CUT {
         @Override
         String apply(Path file, SplittableRandom random) throws IOException {
@@ -55,7 +55,7 @@ enum Damage {
         }
     };
 
-    /** What a process writes to know itself while it runs, and makes anew. */
+    /** Files that a process recreates at each start. */
     private static final Set<String> WITHOUT_MEANING = Set.of("lock", "in_use.lock", "run.json");
 
     /** Damages a file somewhere; says where. */

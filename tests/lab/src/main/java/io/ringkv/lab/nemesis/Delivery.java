@@ -3,7 +3,7 @@ package io.ringkv.lab.nemesis;
 import io.ringkv.rpc.Instruction;
 import java.util.Locale;
 
-/** How the instructions of the manager reach a server: the words of {@code scripts/cluster deliver}. */
+/** How the manager's instructions reach a server; these are the modes of {@code scripts/cluster deliver}. */
 public enum Delivery {
     /** As they are given. */
     PROMPT,

@@ -4,9 +4,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** A disk is full for some time. A process whose log cannot be written ends; it is started again when room is back. */
+/** Fills a disk for some time. A process that cannot write its log exits, and is restarted once space is freed. */
 final class DiskFull implements FaultAction {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ProcessCluster cluster;
     private final Members members;
@@ -33,7 +33,7 @@ final class DiskFull implements FaultAction {
     @Override
     public void undo() throws IOException, InterruptedException {
         cluster.command(List.of("free", member));
-        members.await(this::isBack, PATIENCE, () -> false);
+        members.await(this::isBack, TIMEOUT, () -> false);
     }
 
     /** The process may be about to end while it still runs. */

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 
-/** An operator empties a server of its leaders, or of all, and changes his mind before long. */
+/** Moves the leaders or all replicas off a server, and cancels the maintenance or drain shortly afterwards. */
 final class DrainAndUndrain implements FaultAction {
     private static final Duration MAINTENANCE = Duration.ofMinutes(5);
 

@@ -5,11 +5,11 @@ import java.util.Objects;
 /**
  * One fault of a schedule. Immutable.
  *
- * @param kind what
- * @param variant how, one of those of the kind; empty if it has none
- * @param target whom
- * @param choice which one, where there are several: taken modulo their number
- * @param fromMillis when it begins, after the begin of the load
+ * @param kind the kind of fault
+ * @param variant one of the kind's variants; empty if it has none
+ * @param target the role of the affected members
+ * @param choice selects among several candidates, modulo their number
+ * @param fromMillis when it is injected, from the start of the load
  * @param toMillis when it is undone
  */
 public record Fault(FaultKind kind, String variant, Target target, int choice, long fromMillis, long toMillis) {

@@ -3,17 +3,17 @@ package io.ringkv.lab.nemesis;
 import java.io.IOException;
 import java.util.List;
 
-/** A fault for which it is known whom it meets. Used by one thread. */
+/** A fault whose target members have been resolved, ready to be injected and undone. Used by one thread. */
 interface FaultAction {
-    /** How and whom, in single words. */
+    /** The variant and the affected members, as single words. */
     List<String> words();
 
-    /** Waits until it may be done; false if it must not, and then it is not. */
+    /** Waits until the fault is safe to inject; false if it must be skipped. */
     default boolean awaitPermission() throws IOException, InterruptedException {
         return true;
     }
 
-    /** Does it. */
+    /** Injects the fault. */
     void inflict() throws IOException, InterruptedException;
 
     /** Undoes it. */

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Turns faults of a schedule into what has to be done now. Used by one thread. */
+/** Turns a scheduled fault into a {@link FaultAction} for the current state of the cluster. Used by one thread. */
 final class FaultActions {
-    /** A process whose disk fails does not know what is on it: it must end before long. */
+    /** A process whose disk fails cannot know what is on it, and must exit within this time. */
     private static final String ENDED_AFTER_SECONDS = "90";
 
     private final ProcessCluster cluster;
@@ -17,7 +17,7 @@ final class FaultActions {
 
     /**
      * @param nextServer number of the first server that joins
-     * @param ended whether the load is over, so that what takes long is broken off
+     * @param ended whether the load is over, so that what takes long is aborted
      */
     FaultActions(ProcessCluster cluster, Members members, int nextServer, BooleanSupplier ended) {
         this.cluster = cluster;
@@ -27,7 +27,7 @@ final class FaultActions {
         this.newServers = nextServer;
     }
 
-    /** Looks up who plays the role that the fault is for. */
+    /** Resolves the fault's target role to members. */
     FaultAction of(Fault fault) {
         List<String> ids = members.ids(fault);
         return switch (fault.kind()) {
@@ -37,7 +37,7 @@ final class FaultActions {
             case PARTITION -> partition(fault, ids.get(0));
             case SLOW, LOSSY -> {
                 List<String> words = joined(fault.variant(), ids);
-                yield new CommandFault(cluster, words, joined(fault.kind().toString(), words), List.of("mend"));
+                yield new CommandFault(cluster, words, joined(fault.kind().toString(), words), List.of("heal"));
             }
             case RESTART -> new RollingRestart(cluster, members, ended);
             case MOVE -> {
@@ -70,14 +70,14 @@ final class FaultActions {
                         joined("clock", joined(fault.variant(), ids)),
                         joined("clock", joined("+0", ids)));
             case POWER -> {
-                List<String> off = fault.variant().equals("all") ? everybody() : ids;
+                List<String> off = fault.variant().equals("all") ? allMembers() : ids;
                 yield new CommandFault(cluster, off, joined("power-off", off), joined("start", off));
             }
         };
     }
 
     /** Without new servers that have been removed since: they would refuse to start. */
-    private List<String> everybody() {
+    private List<String> allMembers() {
         List<String> all = new ArrayList<>(members.managers());
         all.addAll(members.servers());
         return all;
@@ -108,7 +108,7 @@ final class FaultActions {
                 cluster,
                 List.of(partition.toString(), chosen),
                 joined("cut", links.stream().map(Link::toString).toList()),
-                List.of("mend"));
+                List.of("heal"));
     }
 
     private static List<String> joined(String first, List<String> rest) {

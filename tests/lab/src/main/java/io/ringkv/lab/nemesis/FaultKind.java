@@ -9,27 +9,29 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Faults that can be asked for by name. */
+/** The kinds of fault that {@code --nemesis} accepts. */
 public enum FaultKind {
-    /** The process is gone without a word. */
+    /** A process crashes. */
     KILL(
-            "kill -9 of a server, a leader, all servers, the leading manager or most managers; later they start again",
+            "kill -9 a server, a leader, all servers, the leading manager or a majority of the "
+                    + "managers, and restart them later",
             EnumSet.allOf(Target.class)),
-    /** The process ends in good order. */
-    STOP("a server, a leader or the leading manager stops in good order; later it starts again", Target.single()),
-    /** The process stands still, and does not know that it did. */
+    /** A process shuts down gracefully. */
+    STOP("stop a server, a leader or the leading manager gracefully, and restart it later", Target.single()),
+    /** A process is paused without noticing it. */
     PAUSE(
-            "a server, a leader or the leading manager is frozen for 1 to 12 s, in long runs up to 60 s, and goes on (SIGSTOP, SIGCONT)",
+            "pause a server, a leader or the leading manager for 1 to 12 s, in long runs for up to 60 s"
+                    + " (SIGSTOP, SIGCONT)",
             Target.single()),
-    /** Some do not hear others. */
+    /** A network partition. */
     PARTITION(
-            "what some members send to others is lost: " + Partition.names(),
+            "drop the traffic between some members: " + Partition.names(),
             Target.single(),
             Capability.NETWORKS,
             Partition.variants()),
-    /** Links with little room. */
+    /** Links with low bandwidth. */
     SLOW(
-            "links of a member or of all servers carry little, and hold it up",
+            "limit the bandwidth of the links of a member or of all servers, which delays packets",
             Target.singleOrServers(),
             Capability.NETWORKS,
             "64kbit",
@@ -37,47 +39,41 @@ public enum FaultKind {
             "1mbit"),
     /** Links that lose packets. */
     LOSSY(
-            "links of a member or of all servers lose 2, 10 or 30 of 100 packets",
-            Target.singleOrServers(),
-            Capability.NETWORKS,
-            "2",
-            "10",
-            "30"),
-    /** What an operator does for a new version. */
-    RESTART("rolling restart: one server after the other stops and starts again", EnumSet.of(Target.ALL_SERVERS)),
-    /** What an operator does with a server that works. */
+            "drop 2, 10 or 30 % of the packets of a member or of all servers",
+            Target.singleOrServers(), Capability.NETWORKS, "2", "10", "30"),
+    /** A rolling restart, as for an upgrade. */
+    RESTART("rolling restart: stop and restart one server after the other", EnumSet.of(Target.ALL_SERVERS)),
+    /** Maintenance or drain of a healthy server. */
     MOVE(
-            "leaders are moved off a server (maintenance), or its replicas too (drain), and may come back",
+            "move the leaders off a server (maintenance), or its replicas too (drain), then let them return",
             Target.server(),
             null,
             "leaders",
             "shards"),
     /** Servers come and go. */
     CHURN(
-            "a new server joins, is drained and removed; or a server is gone so long that it is replaced, and returns",
+            "add a server, then drain and remove it; or keep a server down until its replicas are "
+                    + "replaced, then restart it",
             Target.server(),
             null,
             "join",
             "crash"),
     /** A disk is lost. */
     WIPE(
-            "a server loses its data and starts under its old name: it must be refused, until the old one is removed",
+            "delete a server's data and restart it under its old name; it must be refused until the old"
+                    + " server is removed",
             Target.server()),
-    /** Little time. */
+    /** CPU starvation. */
     STARVE(
-            "a member or all servers get 5, 10 or 25 of 100 of their time for 3 to 10 s",
-            Target.singleOrServers(),
-            null,
-            "5",
-            "10",
-            "25"),
-    /** Little room. */
+            "limit a member or all servers to 5, 10 or 25 % of their running time for 3 to 10 s",
+            Target.singleOrServers(), null, "5", "10", "25"),
+    /** Full disks. */
     DISK_FULL(
-            "the disk of a server or the leading manager is 92 % or quite full; room returns",
+            "fill the disk of a server or the leading manager to 92 or 100 %, then free the space",
             Target.single(), Capability.DISKS, "92", "100"),
     /** Slow disks. */
     SLOW_DISK(
-            "each write-through to the disk of a member or of all servers takes 20, 200 or 1000 ms longer",
+            "delay each fsync of a member or of all servers by 20, 200 or 1000 ms",
             Target.singleOrServers(),
             Capability.SYNCS,
             "20",
@@ -85,12 +81,13 @@ public enum FaultKind {
             "1000"),
     /** Disks that fail. */
     DISK_ERROR(
-            "the disk of a server fails: the process must end; it starts again on a disk that works",
+            "make a server's disk fail; the process must exit, and is restarted on a working disk",
             Target.server(),
             Capability.DISKS),
     /** Damaged files. */
     CORRUPT(
-            "a server or the leading manager is killed, one of its files has a bit flipped, is cut or deleted; it starts again",
+            "kill a server or the leading manager, damage one of its files (flip a bit, truncate or "
+                    + "delete), and restart it",
             Target.single(),
             null,
             "flip",
@@ -98,7 +95,7 @@ public enum FaultKind {
             "delete"),
     /** Wrong clocks. */
     CLOCK(
-            "the wall clock of a member or of all servers jumps an hour or a minute, or runs at another rate",
+            "shift the wall clock of a member or of all servers by an hour or a minute, or change its rate",
             Target.singleOrServers(),
             Capability.CLOCKS,
             "+3600",
@@ -107,16 +104,17 @@ public enum FaultKind {
             "-60",
             "x2",
             "x0.5"),
-    /** Power. */
+    /** Power loss. */
     POWER(
-            "a member, all servers, or all members at once lose power: what was not written through is lost",
+            "cut the power of a member, all servers or all members; data that was not fsynced is lost",
             EnumSet.complementOf(EnumSet.of(Target.MANAGER_MAJORITY)),
             Capability.DISKS,
             "one",
             "all"),
     /** Instructions that are out of date. */
     LATE(
-            "instructions of the manager arrive late and again: after their move was cancelled, or a replica has returned",
+            "deliver the manager's instructions late and repeatedly, after their move was cancelled or "
+                    + "a replica has returned",
             Target.server(),
             Capability.INSTRUCTIONS,
             "cancelled",
@@ -163,7 +161,7 @@ public enum FaultKind {
                 .toList();
     }
 
-    /** What it does, for people. */
+    /** A human-readable description. */
     public String description() {
         return description;
     }
@@ -173,8 +171,8 @@ public enum FaultKind {
         return Optional.ofNullable(need);
     }
 
-    /** Whether the cluster is as before when it has been undone: no data is lost, nobody has come or gone. */
-    public boolean isHarmless() {
+    /** Whether undoing it restores the cluster: no data is lost, and no member has joined or left. */
+    public boolean isReversible() {
         return switch (this) {
             case KILL, STOP, PAUSE, PARTITION, SLOW, LOSSY, RESTART, MOVE, STARVE, DISK_FULL, SLOW_DISK, CLOCK, LATE ->
                 true;
@@ -182,12 +180,12 @@ public enum FaultKind {
         };
     }
 
-    /** Whom it may meet. */
+    /** The roles that it can target. */
     public Set<Target> targets() {
         return targets;
     }
 
-    /** In which ways it can be done; empty if there is but one. */
+    /** Its variants; empty if there is only one. */
     public List<String> variants() {
         return variants;
     }

@@ -10,9 +10,8 @@ import java.util.Set;
 import java.util.SplittableRandom;
 
 /**
- * Makes schedules: one fault at a time, each undone before the next, with time between for the cluster to recover, and
- * some at the end. What can be done in several ways is done in all of them before any comes again. The same seed gives the
- * same schedule. Pure.
+ * Generates fault schedules. There is one fault at a time, with time to recover after each and at the end. All variants
+ * of a kind are used before any is repeated. The same seed gives the same schedule. Pure.
  */
 public final class FaultSchedule {
     private static final long FIRST_MILLIS = 2_000;
@@ -35,12 +34,12 @@ public final class FaultSchedule {
     }
 
     /**
-     * A schedule that spares some.
+     * Generates a schedule for some targets only.
      *
-     * @param named what may happen; kinds that meet none of the targets do not
-     * @param targets who may be met
+     * @param named the kinds of fault; those that support none of the targets are skipped
+     * @param targets the roles that may be targeted
      * @param timeMillis length of the load
-     * @param faultMillis how long each fault lasts; 0 = as chance and its kind decide
+     * @param faultMillis how long each fault lasts; 0 means random, depending on its kind
      */
     public static List<Fault> plan(
             List<FaultKind> named, Set<Target> targets, long seed, long timeMillis, long faultMillis) {
@@ -83,7 +82,7 @@ public final class FaultSchedule {
                 .toList();
     }
 
-    /** What takes as long as it takes, such as a rolling restart, moves all that follows. */
+    /** The planned duration. A fault that takes longer, such as a rolling restart, delays all later ones. */
     private static long length(FaultKind kind, Target target, long timeMillis, SplittableRandom random) {
         return switch (kind) {
             case PAUSE -> 1_000 + random.nextLong(pauseSpread(timeMillis, random));
@@ -96,7 +95,7 @@ public final class FaultSchedule {
         };
     }
 
-    /** In a long run some stand still for so long that they are replaced meanwhile, and all that they know is old. */
+    /** In long runs some pauses last so long that the member is replaced and resumes with outdated state. */
     private static long pauseSpread(long timeMillis, SplittableRandom random) {
         boolean mayBeLong = timeMillis >= LONG_RUN_MILLIS && random.nextInt(LONG_PAUSE_ONE_IN) == 0;
         return mayBeLong ? 59_000 : 11_000;

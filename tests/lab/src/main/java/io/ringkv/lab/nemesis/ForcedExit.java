@@ -5,8 +5,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Members are made to end by themselves, and started again. One that did not end in time is killed before: it would be taken for
- * running, and could still end later.
+ * Makes members exit by themselves, then restarts them. A member that did not exit in time is killed first; otherwise
+ * it would count as running and could still exit later.
  */
 final class ForcedExit implements FaultAction {
     private final ProcessCluster cluster;

@@ -8,9 +8,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** A new server joins; later it is drained and removed for ever. */
+/** Adds a new server, and later drains and permanently removes it. */
 final class JoinAndRemove implements FaultAction {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final ProcessCluster cluster;
     private final Members members;
@@ -36,7 +36,7 @@ final class JoinAndRemove implements FaultAction {
         joined = true;
     }
 
-    /** After the load it may stay: there is nothing more to see. So may one that was too slow to be counted on. */
+    /** The server stays if the load has ended, or if it did not join in time. */
     @Override
     public void undo() throws IOException, InterruptedException {
         if (ended.getAsBoolean() || !joined) {
@@ -45,7 +45,7 @@ final class JoinAndRemove implements FaultAction {
         members.change(ChangeRequest.newBuilder()
                 .setDrainServer(DrainServer.newBuilder().setServer(server).setOn(true))
                 .build());
-        if (members.await(() -> members.isEmpty(server), PATIENCE, ended)) {
+        if (members.await(() -> members.isEmpty(server), TIMEOUT, ended)) {
             members.change(ChangeRequest.newBuilder()
                     .setRemoveServer(RemoveServer.newBuilder().setServer(server))
                     .build());

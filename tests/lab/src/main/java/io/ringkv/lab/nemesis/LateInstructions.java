@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Instructions arrive when they would do most harm: that to add a voter after its move was cancelled ({@code cancelled}), or
- * that to delete a replica after the server has got it back ({@code returned}). Where the cluster does not get so far, for want
- * of servers or of time, all earlier instructions arrive again all the same.
+ * Delivers the manager's instructions when they are most dangerous: an instruction to add a voter after its move was
+ * cancelled ({@code cancelled}), or to delete a replica after the server has got it back ({@code returned}). If the
+ * cluster does not get that far, for lack of servers or time, all earlier instructions are still delivered again.
  */
 final class LateInstructions implements FaultAction {
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
-    /** In which a server that reports is told what there is to do. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+    /** Time within which a server's heartbeat is answered with its pending instructions. */
     private static final Duration HEARTBEATS = Duration.ofSeconds(1);
 
     private final ProcessCluster cluster;
@@ -59,7 +59,7 @@ final class LateInstructions implements FaultAction {
     private void cancelAdditions() throws IOException, InterruptedException {
         deliver(Delivery.HELD);
         drain.inflict();
-        members.await(() -> !movesAt(Set.of("ADD")).isEmpty(), PATIENCE, ended);
+        members.await(() -> !movesAt(Set.of("ADD")).isEmpty(), TIMEOUT, ended);
         letPass(HEARTBEATS);
         drain.undo();
         for (long number : movesAt(Set.of("ADD"))) {
@@ -67,7 +67,7 @@ final class LateInstructions implements FaultAction {
                     .setCancelOperation(CancelOperation.newBuilder().setNumber(number))
                     .build());
         }
-        members.await(() -> movesAt(Set.of("UNDO_FENCE", "UNDO_SETTLE")).isEmpty(), PATIENCE, ended);
+        members.await(() -> movesAt(Set.of("UNDO_FENCE", "UNDO_SETTLE")).isEmpty(), TIMEOUT, ended);
     }
 
     private List<Long> movesAt(Set<String> steps) {
@@ -80,11 +80,11 @@ final class LateInstructions implements FaultAction {
     private void moveAwayAndBack() throws IOException, InterruptedException {
         Set<Integer> gone = new HashSet<>(members.shardsOf(server));
         drain.inflict();
-        members.await(() -> members.isEmpty(server), PATIENCE, ended);
+        members.await(() -> members.isEmpty(server), TIMEOUT, ended);
         gone.removeAll(members.shardsOf(server));
         drain.undo();
         members.await(
-                () -> gone.isEmpty() || members.shardsOf(server).stream().anyMatch(gone::contains), PATIENCE, ended);
+                () -> gone.isEmpty() || members.shardsOf(server).stream().anyMatch(gone::contains), TIMEOUT, ended);
     }
 
     private void letPass(Duration time) throws IOException, InterruptedException {

@@ -1,10 +1,10 @@
 package io.ringkv.lab.nemesis;
 
 /**
- * What one member sends to another. Immutable.
+ * A directed network link between two members. Immutable.
  *
- * @param from id of who sends
- * @param to id of who receives
+ * @param from id of the sender
+ * @param to id of the receiver
  */
 record Link(String from, String to) {
     /** As {@code scripts/cluster cut} takes it. */

@@ -4,14 +4,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The members of a cluster that faults may meet, by their names in {@code scripts/cluster}.
+ * The members of a cluster that faults may target, by their names in {@code scripts/cluster}.
  *
  * @param servers one or more
  * @param managers one or more
  * @param nextServer number that no server has had yet
  */
 public record MemberIds(List<String> servers, List<String> managers, int nextServer) {
-    /** Checks that there is somebody. */
+    /** Requires at least one server and one manager. */
     public MemberIds {
         servers = List.copyOf(servers);
         managers = List.copyOf(managers);

@@ -23,11 +23,11 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out who plays which role now. Used by one thread. */
+/** Queries the cluster for its leaders and health, and sends admin requests for the faults. Used by one thread. */
 final class Members {
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    private static final Duration LONG_PATIENCE = Duration.ofSeconds(60);
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_MILLIS = 200;
 
     private final RingKvClient client;
@@ -51,7 +51,7 @@ final class Members {
         return managers;
     }
 
-    /** Names of the members that a fault meets. Where a role cannot be found out, the choice decides. */
+    /** Names of the members that a fault targets. If a role cannot be resolved, the fault's choice decides. */
     List<String> ids(Fault fault) {
         return switch (fault.target()) {
             case SERVER -> some(servers, 1, fault.choice());
@@ -62,7 +62,7 @@ final class Members {
         };
     }
 
-    /** The one that plays the role, if it may be met. */
+    /** The member that has the role, if it may be targeted. */
     private static List<String> oneOf(List<String> all, @Nullable String name, int choice) {
         return name != null && all.contains(name) ? List.of(name) : some(all, 1, choice);
     }
@@ -109,20 +109,20 @@ final class Members {
 
     private @Nullable ClusterStatus status() {
         try {
-            return client.blocking().status(ReadOptions.defaults().withTimeout(PATIENCE));
+            return client.blocking().status(ReadOptions.defaults().withTimeout(TIMEOUT));
         } catch (RingKvException e) {
             return null;
         }
     }
 
     /**
-     * Asks the shard manager for a change, again while nobody answers.
+     * Sends a change to the shard manager, retrying while there is no reply.
      *
-     * @throws IOException if it is refused, or nobody has answered for long
+     * @throws IOException if it is refused or times out
      */
     void change(ChangeRequest request) throws IOException, InterruptedException {
         try {
-            client.admin().change(request, LONG_PATIENCE).get();
+            client.admin().change(request, CHANGE_TIMEOUT).get();
         } catch (ExecutionException e) {
             String reason = e.getCause() == null ? e.getMessage() : e.getCause().getMessage();
             throw new IOException("refused: " + request.getChangeCase() + ": " + reason, e);
@@ -160,7 +160,7 @@ final class Members {
                         || shardsOf(id, status).findAny().isPresent());
     }
 
-    /** Numbers of the shards of which a server has a replica; none if nobody says. */
+    /** Numbers of the shards of which a server has a replica; empty if the status is unavailable. */
     List<Integer> shardsOf(String label) {
         ClusterStatus status = status();
         return status == null
@@ -182,23 +182,23 @@ final class Members {
                 .map(server -> server.getServer().getServerId());
     }
 
-    /** What is under way; nothing if nobody says. */
+    /** The running operations; empty if the status is unavailable. */
     List<OperationStatus> operations() {
         ClusterStatus status = status();
         return status == null ? List.of() : status.getOperationsList();
     }
 
-    /** A question that may be asked again. */
-    interface Question {
-        boolean ask() throws IOException, InterruptedException;
+    /** A condition that is polled. */
+    interface Condition {
+        boolean holds() throws IOException, InterruptedException;
     }
 
-    /** Asks until the answer is yes; false if it is not within the time, or the run has ended. */
-    boolean await(Question question, Duration patience, BooleanSupplier ended)
+    /** Polls until the condition holds; false on timeout or when the run has ended. */
+    boolean await(Condition condition, Duration timeout, BooleanSupplier ended)
             throws IOException, InterruptedException {
         long begin = System.nanoTime();
-        while (!question.ask()) {
-            if (ended.getAsBoolean() || System.nanoTime() - begin > patience.toNanos()) {
+        while (!condition.holds()) {
+            if (ended.getAsBoolean() || System.nanoTime() - begin > timeout.toNanos()) {
                 return false;
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -206,9 +206,9 @@ final class Members {
         return true;
     }
 
-    /** Waits until nothing is missing; not longer than this, and not after the end of the run. False if something is then. */
-    boolean awaitWhole(Duration patience, BooleanSupplier ended) throws IOException, InterruptedException {
-        return await(() -> problem() == null, patience, ended);
+    /** Waits until the cluster is healthy; false on timeout or when the run has ended. */
+    boolean awaitHealthy(Duration timeout, BooleanSupplier ended) throws IOException, InterruptedException {
+        return await(() -> problem() == null, timeout, ended);
     }
 
     /** Whether the managers' group has as many members as it ever had, and they answer. */
@@ -224,12 +224,12 @@ final class Members {
         return voters.size() == managersWanted && voters.stream().allMatch(ManagerStatus::getReachable);
     }
 
-    /** What keeps the cluster from being whole; null when nothing does. */
+    /** Returns the reason why the cluster is not healthy, or null if it is healthy. */
     @Nullable
     String problem() {
         ClusterStatus status = status();
         if (status == null || !status.getComplete()) {
-            return "no manager leads";
+            return "no manager is the leader";
         }
         for (ShardStatus shard : status.getShardsList()) {
             // Not as many as it has now: one that was lost leaves the shard before another comes.

@@ -15,11 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Carries out a schedule on a cluster of processes. Used by one thread, besides its own. */
+/** Executes a fault schedule on a cluster of processes. Used by one thread, besides its own. */
 public final class Nemesis implements FaultInjector {
     private static final Duration HEALING = Duration.ofSeconds(90);
     /** Longer than a command of the cluster may take. */
-    private static final Duration BREAKING_OFF = Duration.ofMinutes(5);
+    private static final Duration ABORT_TIMEOUT = Duration.ofMinutes(5);
 
     private static final int TRIES_TO_UNDO = 5;
     private static final long RETRY_MILLIS = 500;
@@ -27,46 +27,50 @@ public final class Nemesis implements FaultInjector {
 
     private final List<Fault> schedule;
     private final Members members;
-    private final FaultActions harms;
-    private final Consumer<String> talk;
+    private final FaultActions actions;
+    private final Consumer<String> progress;
     private final Thread thread = new Thread(this::run, "lab-nemesis");
     private @Nullable Recorder recorder;
     private volatile boolean stop;
     private volatile @Nullable Pending pending;
     private volatile boolean stuck;
-    private final List<String> troubles = new CopyOnWriteArrayList<>();
+    private final List<String> problems = new CopyOnWriteArrayList<>();
     private long healedMillis = -1;
 
-    /** The first fault that was not made, as something else was amiss; belongs to the thread. */
+    /** The first fault that was skipped because the cluster was unhealthy; confined to the nemesis thread. */
     private @Nullable Fault skipped;
 
     private boolean made;
 
     /** A fault that has begun and is not undone. */
-    private record Pending(FaultKind kind, FaultAction harm) {
+    private record Pending(FaultKind kind, FaultAction action) {
         @Override
         public String toString() {
-            return kind + " " + String.join(" ", harm.words());
+            return kind + " " + String.join(" ", action.words());
         }
     }
 
     /**
-     * @param client of its own, to find out who leads
-     * @param ids who may be met
-     * @param talk is told of every fault; on a thread of its own
+     * @param client a separate client, to find the leaders
+     * @param ids the members that may be targeted
+     * @param progress receives a line for every fault, on the nemesis thread
      */
     public Nemesis(
-            ProcessCluster cluster, List<Fault> schedule, RingKvClient client, MemberIds ids, Consumer<String> talk) {
-        this.talk = talk;
+            ProcessCluster cluster,
+            List<Fault> schedule,
+            RingKvClient client,
+            MemberIds ids,
+            Consumer<String> progress) {
+        this.progress = progress;
         this.schedule = List.copyOf(schedule);
         this.members = new Members(client, ids);
-        this.harms = new FaultActions(cluster, members, ids.nextServer(), () -> stop);
+        this.actions = new FaultActions(cluster, members, ids.nextServer(), () -> stop);
         thread.setDaemon(true);
     }
 
     @Override
-    public void start(Recorder takesDown) {
-        recorder = takesDown;
+    public void start(Recorder runRecorder) {
+        recorder = runRecorder;
         thread.start();
     }
 
@@ -74,7 +78,8 @@ public final class Nemesis implements FaultInjector {
         try {
             makeFaults(System.nanoTime());
             if (skipped != null && !made) {
-                trouble("no fault was made: " + skipped + " had to wait for something else to be mended until the end");
+                addProblem("no fault was injected: " + skipped
+                        + " waited for the cluster to become healthy until the run ended");
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -96,22 +101,22 @@ public final class Nemesis implements FaultInjector {
         }
     }
 
-    /** A fault that could only be made in part is undone like any other, and the next one comes in its time. */
+    /** A partly injected fault is undone like any other, and the schedule continues. */
     private void perform(Fault fault, long origin) throws InterruptedException {
         try {
-            FaultAction harm = harms.of(fault);
-            if (!harm.awaitPermission()) {
+            FaultAction action = actions.of(fault);
+            if (!action.awaitPermission()) {
                 skipped = skipped == null ? fault : skipped;
                 return;
             }
             made = true;
-            pending = new Pending(fault.kind(), harm);
-            takeDown(fault.kind(), false, harm.words());
-            harm.inflict();
+            pending = new Pending(fault.kind(), action);
+            recordEvent(fault.kind(), false, action.words());
+            action.inflict();
             await(origin, fault.toMillis());
         } catch (IOException | RuntimeException e) {
             Pending half = pending;
-            trouble((half == null ? fault : half) + " could not be made: " + e.getMessage());
+            addProblem((half == null ? fault : half) + " could not be injected: " + e.getMessage());
         } finally {
             undoPending();
         }
@@ -126,13 +131,13 @@ public final class Nemesis implements FaultInjector {
                 return;
             }
             try {
-                left.harm().undo();
+                left.action().undo();
                 pending = null;
-                takeDown(left.kind(), true, left.harm().words());
+                recordEvent(left.kind(), true, left.action().words());
             } catch (IOException | RuntimeException e) {
                 if (tries == TRIES_TO_UNDO) {
                     stuck = true;
-                    trouble(left + " could not be undone: " + e.getMessage());
+                    addProblem(left + " could not be undone: " + e.getMessage());
                     return;
                 }
                 TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
@@ -140,16 +145,16 @@ public final class Nemesis implements FaultInjector {
         }
     }
 
-    private void trouble(String sentence) {
-        if (!troubles.contains(sentence)) {
-            troubles.add(sentence);
-            talk.accept(sentence);
+    private void addProblem(String sentence) {
+        if (!problems.contains(sentence)) {
+            problems.add(sentence);
+            progress.accept(sentence);
         }
     }
 
     @Override
-    public List<String> troubles() {
-        return List.copyOf(troubles);
+    public List<String> problems() {
+        return List.copyOf(problems);
     }
 
     @Override
@@ -169,10 +174,10 @@ public final class Nemesis implements FaultInjector {
         return false;
     }
 
-    private void takeDown(FaultKind kind, boolean undone, List<String> words) {
+    private void recordEvent(FaultKind kind, boolean undone, List<String> words) {
         Recorder to = recorder;
         if (to != null) {
-            talk.accept((undone ? "undone: " : "") + kind + " " + String.join(" ", words));
+            progress.accept((undone ? "undone: " : "") + kind + " " + String.join(" ", words));
             String what = kind + (undone ? FaultEvent.UNDONE : "");
             to.add(new FaultEvent(to.nowNanos(), what, Datum.ofTexts(words)));
         }
@@ -184,7 +189,7 @@ public final class Nemesis implements FaultInjector {
     }
 
     /**
-     * Ends the schedule and waits until the cluster is whole.
+     * Ends the schedule and waits until the cluster is healthy.
      *
      * @throws RingKvException UNHEALTHY if it does not become so
      */
@@ -200,7 +205,8 @@ public final class Nemesis implements FaultInjector {
                 if (System.nanoTime() - begin > HEALING.toNanos()) {
                     throw new RingKvException(
                             ErrorCode.UNHEALTHY,
-                            "The cluster is not whole " + HEALING.toSeconds() + " s after the last fault: " + problem);
+                            "The cluster is not healthy " + HEALING.toSeconds() + " s after the last fault: "
+                                    + problem);
                 }
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
                 problem = members.problem();
@@ -213,14 +219,14 @@ public final class Nemesis implements FaultInjector {
     }
 
     /**
-     * Undoes the fault that is being made, if there is one, and makes no more. For the end of a run, however it came, and of
-     * this process: the thread that makes faults may have ended without it.
+     * Undoes the active fault, if there is one, and injects no more. Called when a run or the JVM ends, because the
+     * nemesis thread may have ended without undoing it.
      */
     @Override
-    public void breakOff() {
+    public void abort() {
         stop = true;
         try {
-            thread.join(BREAKING_OFF.toMillis());
+            thread.join(ABORT_TIMEOUT.toMillis());
             if (!thread.isAlive()) {
                 undoPending();
             }
@@ -229,7 +235,7 @@ public final class Nemesis implements FaultInjector {
         }
     }
 
-    /** How long it took after the load until the cluster was whole; negative if it did not become so. */
+    /** How long the cluster took to become healthy after the load; negative if it did not. */
     public long healedMillis() {
         return healedMillis;
     }

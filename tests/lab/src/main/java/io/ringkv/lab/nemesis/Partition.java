@@ -11,7 +11,7 @@ import java.util.function.BiPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Ways in which members can be cut off from each other. Clients reach all of them. Pure. */
+/** The shapes of network partitions. Clients always reach all members. Pure. */
 enum Partition {
     /** Less than half of the servers, the chosen member among them, are cut off from all others. */
     MINORITY,
@@ -21,11 +21,11 @@ enum Partition {
     RING,
     /** Two halves that reach each other through one member only. */
     BRIDGE,
-    /** The chosen member speaks, and hears nobody. */
+    /** The chosen member can send, but receives nothing. */
     DEAF,
-    /** The chosen member hears, and nobody hears it. */
+    /** The chosen member can receive, but everything it sends is lost. */
     MUTE,
-    /** The chosen server and the managers do not hear each other; servers do. */
+    /** The chosen server is cut off from the managers, but not from the other servers. */
     UNMANAGED,
     /** The chosen member is cut off from all others; so are more, one after the other (see {@link Swizzle}). */
     SWIZZLE;

@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of processes of its own on this machine, handled by {@code scripts/cluster} as a person would. Used by one
- * thread at a time.
+ * Controls a cluster of separate processes on this machine by calling {@code scripts/cluster}. Used by one thread at a
+ * time.
  */
 public final class ProcessCluster implements AutoCloseable {
     private static final long LONGEST_COMMAND_SECONDS = 180;
@@ -25,7 +25,7 @@ public final class ProcessCluster implements AutoCloseable {
 
     private final Path script;
     private final Path directory;
-    private final Path talk;
+    private final Path output;
     private final Map<String, String> environment;
     private volatile @Nullable Process current;
     private volatile boolean over;
@@ -36,13 +36,13 @@ public final class ProcessCluster implements AutoCloseable {
      *
      * @param script {@code scripts/cluster}
      * @param directory where its files go
-     * @param talk file that takes what the script says
+     * @param output file that receives the script's output
      * @param environment of the processes
      */
-    public ProcessCluster(Path script, Path directory, Path talk, Map<String, String> environment) {
+    public ProcessCluster(Path script, Path directory, Path output, Map<String, String> environment) {
         this.script = script;
         this.directory = directory;
-        this.talk = talk;
+        this.output = output;
         this.environment = Map.copyOf(environment);
     }
 
@@ -51,23 +51,23 @@ public final class ProcessCluster implements AutoCloseable {
      *
      * @return empty if it does, otherwise why not
      */
-    public static String obstacle(Path script, Capability ability) throws IOException, InterruptedException {
-        Process process = new ProcessBuilder(script.toString(), "can", ability.toString())
+    public static String obstacle(Path script, Capability capability) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(script.toString(), "can", capability.toString())
                 .redirectErrorStream(true)
                 .start();
         process.getOutputStream().close();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
         int code = process.waitFor();
-        return code == 0 ? "" : said.isEmpty() ? "no " + ability : said;
+        return code == 0 ? "" : said.isEmpty() ? "no " + capability : said;
     }
 
     /**
-     * Founds it and waits until it is ready. From then on it does not outlive this process.
+     * Creates the cluster and waits until it is ready. From then on it does not outlive this process.
      *
-     * @param abilities what it is made with
+     * @param capabilities the capabilities to create it with
      * @param more flags for {@code scripts/cluster up}
      */
-    public void up(int servers, int managers, int basePort, Set<Capability> abilities, List<String> more)
+    public void up(int servers, int managers, int basePort, Set<Capability> capabilities, List<String> more)
             throws IOException, InterruptedException {
         Runtime.getRuntime().addShutdownHook(atExit);
         List<String> words = new ArrayList<>(List.of(
@@ -79,7 +79,7 @@ public final class ProcessCluster implements AutoCloseable {
                 "--base-port",
                 Integer.toString(basePort)));
         words.addAll(more);
-        abilities.forEach(ability -> words.add(ability.flag()));
+        capabilities.forEach(capability -> words.add(capability.flag()));
         run(words);
     }
 
@@ -88,14 +88,14 @@ public final class ProcessCluster implements AutoCloseable {
         run(words);
     }
 
-    /** As {@link #command}, but it may fail: whether it did not. */
+    /** Like {@link #command}, but returns whether the command succeeded. */
     public boolean tryCommand(List<String> words) throws IOException, InterruptedException {
         return exitCode(words) == 0;
     }
 
-    /** Writes a line among what the script says. */
+    /** Appends a line to the script's output file. */
     void note(String line) throws IOException {
-        Files.writeString(talk, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        Files.writeString(output, line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
     /** Where a process keeps its data. */
@@ -107,7 +107,7 @@ public final class ProcessCluster implements AutoCloseable {
     private void run(List<String> words) throws IOException, InterruptedException {
         int code = exitCode(words);
         if (code != 0) {
-            throw new IOException(String.join(" ", words) + " ended with " + code + "; see " + talk);
+            throw new IOException(String.join(" ", words) + " failed with exit code " + code + "; see " + output);
         }
     }
 
@@ -126,7 +126,7 @@ public final class ProcessCluster implements AutoCloseable {
         command.addAll(List.of("--dir", directory.toString()));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(talk.toFile()));
+                .redirectOutput(ProcessBuilder.Redirect.appendTo(output.toFile()));
         builder.environment().putAll(environment);
         Process process = builder.start();
         current = process;
@@ -168,7 +168,7 @@ public final class ProcessCluster implements AutoCloseable {
     }
 
     private void killAll() {
-        // Whoever makes faults still tries to start what it has killed.
+        // The nemesis thread may still try to restart what it has killed.
         over = true;
         try {
             Process under = current;
@@ -177,7 +177,7 @@ public final class ProcessCluster implements AutoCloseable {
             }
             // Those that are gone already make it fail, after it has killed the others.
             exitCode(List.of("kill", "all"), true);
-            // All are dead. This removes what was made for them besides, once nobody else is changing the cluster.
+            // All processes are dead. This removes their disks and network, once no other command holds the lock.
             int tries = 0;
             while (exitCode(List.of("down"), true) != 0 && ++tries < MOST_TRIES) {
                 TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
@@ -195,7 +195,7 @@ public final class ProcessCluster implements AutoCloseable {
         try {
             Runtime.getRuntime().removeShutdownHook(atExit);
         } catch (IllegalStateException e) {
-            return; // this process ends already, and does it then
+            return; // the JVM is already shutting down, and the hook kills the cluster
         }
         if (Files.exists(directory)) {
             killAll();

@@ -10,16 +10,16 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * What an operator does with a member whose data is lost: removes it for ever if it is a server, and starts it with nothing. A
- * manager stands by then, and takes the place of the one that it was.
+ * Brings back a member that has lost its data, as an operator would. A server is permanently removed and then started
+ * empty. A manager is started empty, joins as a standby, and replaces its former identity.
  */
 final class Rejoin {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
+    private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
     private final ProcessCluster cluster;
     private final Members members;
     private final BooleanSupplier ended;
-    /** Of these nobody knows any more, but they have not started yet: what is tried again begins there. */
+    /** Servers that were removed but not restarted yet; a retry continues from there. */
     private final Set<String> removed = new HashSet<>();
 
     Rejoin(ProcessCluster cluster, Members members, BooleanSupplier ended) {
@@ -32,7 +32,7 @@ final class Rejoin {
     void perform(String member) throws IOException, InterruptedException {
         if (members.managers().contains(member)) {
             cluster.command(List.of("start", member));
-            members.await(members::haveAllManagers, PATIENCE, ended);
+            members.await(members::haveAllManagers, TIMEOUT, ended);
         } else {
             performOnServer(member);
         }
@@ -43,29 +43,29 @@ final class Rejoin {
                 .setRemoveServer(RemoveServer.newBuilder().setServer(server).setForce(true))
                 .build();
         // Refused until it counts as DOWN, and each of its shards has a healthy majority elsewhere.
-        if (!removed.contains(server) && !members.await(() -> members.tryChange(removal), PATIENCE, () -> false)) {
+        if (!removed.contains(server) && !members.await(() -> members.tryChange(removal), TIMEOUT, () -> false)) {
             throw new IOException(
-                    server + " has lost its data and could not be removed within " + PATIENCE.toSeconds() + " s");
+                    server + " has lost its data and could not be removed within " + TIMEOUT.toSeconds() + " s");
         }
         removed.add(server);
         cluster.command(List.of("start", server));
         removed.remove(server);
-        awaitWhole();
+        awaitHealthy();
     }
 
-    /** What comes next must not meet a second server while the first one still lacks something. */
-    boolean awaitWhole() throws IOException, InterruptedException {
-        return members.awaitWhole(PATIENCE, ended);
+    /** The next fault must not hit a second server while the first one is still missing replicas. */
+    boolean awaitHealthy() throws IOException, InterruptedException {
+        return members.awaitHealthy(TIMEOUT, ended);
     }
 
     /**
-     * Whether a member's data may be destroyed now: no promise covers more than a minority. A fault before, whatever it was, may
-     * have cost another one its replica, which shows only after that has started again.
+     * Whether a member's data may be destroyed now; the guarantees cover only the loss of a minority. An earlier fault
+     * may have cost another member its replica, which shows only after that member has restarted.
      */
     boolean mayDestroy(String member) throws IOException, InterruptedException {
-        boolean may = members.await(() -> members.problem() == null && members.haveAllManagers(), PATIENCE, ended);
+        boolean may = members.await(() -> members.problem() == null && members.haveAllManagers(), TIMEOUT, ended);
         if (!may) {
-            cluster.note(member + " keeps its data, as another member lacks something");
+            cluster.note(member + " keeps its data, because another member is not healthy");
         }
         return may;
     }

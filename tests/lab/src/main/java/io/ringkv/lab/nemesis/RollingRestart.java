@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** One server after the other stops and starts again, each when the cluster is whole, as an operator would do it. */
+/** Restarts the servers one after the other, waiting after each until the cluster is healthy. */
 final class RollingRestart implements FaultAction {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final ProcessCluster cluster;
     private final Members members;
@@ -33,7 +33,7 @@ final class RollingRestart implements FaultAction {
             }
             cluster.command(List.of("stop", server));
             cluster.command(List.of("start", server));
-            members.awaitWhole(PATIENCE, ended);
+            members.awaitHealthy(TIMEOUT, ended);
         }
     }
 

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Looks for a smaller schedule that still breaks a promise: says what to try next, and is told what came of it. What happens
- * after the first broken promise is cut off; then faults are left out, all at first, then half of them, down to single ones;
- * then those that are left are made shorter. Pure; used by one thread.
+ * Searches for a smaller schedule that still causes a violation: it proposes trials and is told their results. It first
+ * cuts off everything after the first violation. Then it omits faults: all of them, then half, down to single ones.
+ * Finally it shortens the remaining faults. Pure; used by one thread.
  */
 public final class ScheduleShrinker {
     /** Time for a fault to show its effect, and for the cluster to be asked for it. */
@@ -43,10 +43,10 @@ public final class ScheduleShrinker {
     private int passes;
 
     /**
-     * Begins with a schedule that has broken a promise.
+     * Starts from a schedule that caused a violation.
      *
-     * @param brokenMillis when the promise was broken, after the begin of the load
-     * @param tries how often a schedule must keep all promises to be given up: few failures come each time
+     * @param brokenMillis time of the violation, from the start of the load
+     * @param tries how often a schedule must pass before it is discarded, because few failures occur every time
      */
     public ScheduleShrinker(Trial broken, long brokenMillis, int tries) {
         this.smallest = broken;
@@ -56,7 +56,7 @@ public final class ScheduleShrinker {
         this.count = broken.faults().size();
     }
 
-    /** The smallest schedule so far that has broken a promise. */
+    /** The smallest schedule so far that caused a violation. */
     public Trial smallest() {
         return smallest;
     }
@@ -93,7 +93,7 @@ public final class ScheduleShrinker {
         return Optional.empty();
     }
 
-    /** The last trial has broken a promise. */
+    /** Reports that the last trial caused a violation. */
     public void broke(long atMillis) {
         boolean wasCut = !cutTried;
         smallest = current;
@@ -107,7 +107,7 @@ public final class ScheduleShrinker {
         count = Math.min(count, size);
     }
 
-    /** The last trial has kept all promises, or said nothing. */
+    /** Reports that the last trial passed or was inconclusive. */
     public void kept() {
         passes++;
         if (passes < tries) {

@@ -4,22 +4,22 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Gives what it was made of in a random order, and all of it before anything comes again. Used by one thread. */
+/** Returns its elements in random order, each once before any is repeated. Used by one thread. */
 final class ShuffledCycle<T> {
-    private final List<T> cards;
+    private final List<T> elements;
     private final List<T> left = new ArrayList<>();
 
-    /** Holds at least one card. */
-    ShuffledCycle(List<T> cards) {
-        if (cards.isEmpty()) {
-            throw new IllegalArgumentException("a deck without cards");
+    /** Needs at least one element. */
+    ShuffledCycle(List<T> elements) {
+        if (elements.isEmpty()) {
+            throw new IllegalArgumentException("a cycle needs at least one element");
         }
-        this.cards = List.copyOf(cards);
+        this.elements = List.copyOf(elements);
     }
 
     T draw(SplittableRandom random) {
         if (left.isEmpty()) {
-            left.addAll(cards);
+            left.addAll(elements);
         }
         return left.remove(random.nextInt(left.size()));
     }

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * Members are cut off one after the other until a majority of the servers is, and come back one after the other in another
- * order. The fault is FoundationDB's swizzle-clogging: each change of who reaches whom finds the cluster busy with the last.
+ * Isolates members one after the other until a majority of the servers is cut off, then reconnects them one by one in a
+ * different order. This is FoundationDB's swizzle-clogging: each change in connectivity hits the cluster while it is
+ * still handling the previous one.
  */
 final class Swizzle implements FaultAction {
     private final ProcessCluster cluster;
@@ -48,9 +49,9 @@ final class Swizzle implements FaultAction {
     public void undo() throws IOException, InterruptedException {
         for (String member : returning) {
             // Fails for one that was not cut off yet, or has come back already.
-            cluster.tryCommand(change("mend", member));
+            cluster.tryCommand(change("heal", member));
         }
-        cluster.command(List.of("mend"));
+        cluster.command(List.of("heal"));
     }
 
     private List<String> change(String verb, String member) {

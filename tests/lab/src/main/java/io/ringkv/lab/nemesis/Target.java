@@ -4,7 +4,7 @@ import java.util.EnumSet;
 import java.util.Locale;
 import java.util.Set;
 
-/** Whom a fault meets. Roles are looked up when it happens. */
+/** The role of the members that a fault targets. Roles are resolved when the fault is injected. */
 public enum Target {
     /** Any one server. */
     SERVER(5),
@@ -14,7 +14,7 @@ public enum Target {
     ALL_SERVERS(1),
     /** The manager that leads at that moment. */
     MANAGER_LEADER(4),
-    /** So many managers that the others are no majority. */
+    /** A majority of the managers. */
     MANAGER_MAJORITY(1);
 
     private final int weight;

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * A server loses its data and starts under its old name and address. It has forgotten what it has voted for, so it must
- * not be taken for its former self. When that has been removed, it joins as a new one.
+ * Deletes a server's data and restarts it under its old name and address. It has forgotten its votes, so the cluster
+ * must not accept it as the old server. Once the old server is removed, it joins as a new one.
  */
 final class Wipe implements FaultAction {
     private static final String REFUSED_AFTER_SECONDS = "8";
@@ -37,7 +37,8 @@ final class Wipe implements FaultAction {
         cluster.command(List.of("wipe", server));
         wiped = true;
         if (cluster.tryCommand(List.of("start", server, "--timeout", REFUSED_AFTER_SECONDS))) {
-            throw new IOException(server + " has lost its data and was let in, though its former self was not removed");
+            throw new IOException(
+                    server + " has lost its data and was admitted although its former identity was not removed");
         }
     }
 

@@ -1,2 +1,2 @@
-/** What is done to a cluster of processes while it works, by a schedule that a seed decides. */
+/** Injects faults into a cluster of processes, following a schedule generated from a seed. */
 package io.ringkv.lab.nemesis;

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** One caller: does one operation after the other and takes each down. Runs on a thread of its own. */
+/** Performs operations one after the other and records each. Runs on its own thread. */
 final class Caller {
     /** A store that refuses at once must not be asked a million times per second. */
     private static final long PAUSE_AFTER_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -36,7 +36,7 @@ final class Caller {
         this.pace = pace;
     }
 
-    /** Works until it is told to stop, or nothing more can be taken down. */
+    /** Works until it is told to stop, or nothing more can be recorded. */
     void run(Operator operator, BooleanSupplier stop) {
         while (!stop.getAsBoolean() && log.reserve()) {
             long due = pace.await(recorder, stop);

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Cuts all connections of clients now and then, so that answers get lost and the clients have to send again what they do
- * not know the outcome of. Closing it stops it.
+ * Closes all client connections at random intervals, so that replies are lost and the clients must resend requests of
+ * unknown outcome. Closing the cutter stops it.
  */
 final class ConnectionCutter implements AutoCloseable {
     private final CuttableConnections connections;

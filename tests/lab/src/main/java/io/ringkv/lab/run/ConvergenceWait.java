@@ -18,8 +18,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits, when callers write no more, until all replicas say that they are equal. Writes once to every shard first: then all of
- * its replicas have the same last entry, however they came to their state. Used by one thread.
+ * Waits after the load until all replicas report the same digest. It first writes once to every shard, so that all
+ * replicas of a shard have the same last entry, however they reached their state. Used by one thread.
  */
 final class ConvergenceWait {
     /** Servers report twice a second: after this time the managers know of all that was committed before. */
@@ -53,15 +53,15 @@ final class ConvergenceWait {
     private final Clock clock;
     private final ReplicaWatch replicas;
     private final KeySpace space;
-    private final Duration patience;
+    private final Duration timeout;
 
-    /** @param patience how long writes are tried, and how long replicas may take to be equal */
-    ConvergenceWait(RingKvClient client, Clock clock, ReplicaWatch replicas, KeySpace space, Duration patience) {
+    /** @param timeout how long writes are retried, and how long the replicas may take to converge */
+    ConvergenceWait(RingKvClient client, Clock clock, ReplicaWatch replicas, KeySpace space, Duration timeout) {
         this.client = client;
         this.clock = clock;
         this.replicas = replicas;
         this.space = space;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     /**
@@ -90,9 +90,9 @@ final class ConvergenceWait {
             if (refused.isEmpty()) {
                 return "";
             }
-            if (clock.nowNanos() - begin >= patience.toNanos()) {
-                return refused.size() + " of " + names.size() + " shards for " + patience.toSeconds() + " s, last: "
-                        + refused.values().iterator().next();
+            if (clock.nowNanos() - begin >= timeout.toNanos()) {
+                return refused.size() + " of " + names.size() + " shards for " + timeout.toSeconds()
+                        + " s, last error: " + refused.values().iterator().next();
             }
             clock.sleep(POLL_MILLIS);
         }
@@ -101,7 +101,7 @@ final class ConvergenceWait {
     /**
      * Returns as soon as they are found equal, or different, or time is over. To be called right after the last writes.
      *
-     * @param quietNanos since when nothing was harmed or written
+     * @param quietNanos time of the last fault or write of the load
      */
     ReplicaFindings await(long quietNanos) throws InterruptedException {
         long begin = clock.nowNanos();
@@ -111,27 +111,27 @@ final class ConvergenceWait {
             ClusterStatus status = status();
             if (status != null) {
                 replicas.see(status, clock.nowNanos());
-                // Who was asked earlier may not have heard of the last writes.
+                // An earlier status may not reflect the last writes.
                 if (floors.isEmpty() && asked - begin >= REPORTS_NANOS) {
                     floors = replicas.newestIndexes();
                 }
             }
             ReplicaFindings findings = replicas.findings(floors, quietNanos);
-            if (findings.verdict() != Verdict.UNKNOWN || clock.nowNanos() - begin > patience.toNanos()) {
+            if (findings.verdict() != Verdict.UNKNOWN || clock.nowNanos() - begin > timeout.toNanos()) {
                 return findings;
             }
             clock.sleep(POLL_MILLIS);
         }
     }
 
-    /** What the managers know; null if nobody answers, or not all is known. */
+    /** The cluster status; null if it is unavailable or incomplete. */
     private @Nullable ClusterStatus status() {
         try {
             ClusterStatus status =
                     client.blocking().status(ReadOptions.defaults().withTimeout(ANSWER));
             return status.getComplete() ? status : null;
         } catch (RingKvException unanswered) {
-            return null; // asked again: what nobody answers within the time is unknown in the end
+            return null; // the caller retries, and reports UNKNOWN on timeout
         }
     }
 }

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 
-/** Event loops on which connections live that can be cut from outside, as a network does it. Safe for use by any thread. */
+/**
+ * Provides event loops whose connections can be closed from outside, as a network failure would. Safe for use by any
+ * thread.
+ */
 final class CuttableConnections {
     /** All connections, each with the loop it lives on. */
     private final Map<NioIoHandle, Executor> open = new ConcurrentHashMap<>();
@@ -31,7 +34,7 @@ final class CuttableConnections {
                 executor -> new Watching(factory.newHandler(executor), executor)));
     }
 
-    /** The loops; whoever closes them ends all connections. */
+    /** The loops; closing them closes all connections. */
     EventLoops loops() {
         return loops;
     }
@@ -56,7 +59,7 @@ final class CuttableConnections {
         }
     }
 
-    /** Does what another does, and takes down which connections there are. */
+    /** Delegates to another handler and tracks its connections. */
     private final class Watching implements IoHandler {
         private final IoHandler handler;
         private final Executor loop;

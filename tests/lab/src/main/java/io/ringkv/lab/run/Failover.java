@@ -17,10 +17,10 @@ import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
 /**
- * What it cost writers that faults of one kind took away the leaders of shards. How long nobody could write is seen by the writes of
- * this run only. When many shards have no leader, all callers soon wait at a few of them: the others say nothing, and do not count.
- * Every write takes some time also where nothing is wrong, so the same is measured of the shards that kept their leaders, to compare.
- * Immutable once it was made.
+ * Measures how long shards accepted no writes after faults of one kind removed their leaders. Only the writes of this
+ * run are evidence. When many shards have no leader, all callers soon block on a few of them; the others get no writes
+ * and do not count. A write takes time even on a healthy shard, so the same gap is measured on the shards that kept
+ * their leaders, for comparison. Immutable once built.
  */
 public final class Failover {
     /** After these a server leads no more. Others may leave it its leaderships. */
@@ -32,10 +32,10 @@ public final class Failover {
     /** What was under way when the leader died may still be answered. Later gaps have other causes, such as its return. */
     private static final long BEGINS_WITHIN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** No election ends earlier. Who leads is known with a delay of about as much. */
+    /** No election finishes sooner. The leader is observed with about the same delay. */
     private static final long ELECTION_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Who tries for the first time later may have missed some of the time without leader, or all of it. */
+    /** A later first attempt may have missed some or all of the time without a leader. */
     private static final long TRIED_WITHIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final Histogram gaps = new Histogram(HIGHEST_NANOS, DIGITS);
@@ -65,7 +65,7 @@ public final class Failover {
         List<FaultEvent> faults = history.faults().stream()
                 .filter(fault -> !fault.isUndoing() && fault.timeNanos() < toNanos)
                 .toList();
-        Changes changes = new Changes(operations, shardOf);
+        WriteAttempts changes = new WriteAttempts(operations, shardOf);
         Map<String, Failover> failovers = new TreeMap<>();
         for (int i = 0; i < faults.size(); i++) {
             FaultEvent fault = faults.get(i);
@@ -83,7 +83,7 @@ public final class Failover {
     }
 
     /**
-     * The shards that a fault has met.
+     * The shards that a fault affected.
      *
      * @param lost they lost their leader
      * @param doubtful their leader came or went at that moment: they count neither way
@@ -113,7 +113,7 @@ public final class Failover {
 
     private void add(
             Met met,
-            Changes changes,
+            WriteAttempts changes,
             long fromNanos,
             long toNanos,
             List<Operation> operations,
@@ -147,8 +147,8 @@ public final class Failover {
     }
 
     /**
-     * The one in which there was no leader; empty if nobody tried in time. The first that lasts as long as an election is it, even if
-     * nobody tried: a later one would say that it cost nothing.
+     * The gap in which there was no leader; empty if no write was attempted in time. It is the first gap that lasts as
+     * long as an election, even without attempts: a later one would suggest that the failover was free.
      */
     private static Optional<RunFigures.Gap> withoutLeader(List<RunFigures.Gap> near) {
         return near.stream()
@@ -164,7 +164,7 @@ public final class Failover {
                 .max(Comparator.comparingLong(RunFigures.Gap::triedNanos));
     }
 
-    /** How often a shard lost its leader while somebody tried to change it. */
+    /** How often a shard lost its leader while writes to it were attempted. */
     public long count() {
         return gaps.getTotalCount();
     }
@@ -174,7 +174,7 @@ public final class Failover {
         return unended;
     }
 
-    /** Time in which changes were tried and none succeeded below which so many percent lie, in milliseconds. */
+    /** A percentile of the time in which writes were attempted and none succeeded, in milliseconds. */
     public double gapMillis(double percent) {
         return gaps.getValueAtPercentile(percent) / 1e6;
     }
@@ -184,7 +184,7 @@ public final class Failover {
         return usualGaps.getValueAtPercentile(percent) / 1e6;
     }
 
-    /** Latency on other shards meanwhile below which so many percent of the successful operations lie, in milliseconds. */
+    /** A percentile of the latency of successful operations on other shards meanwhile, in milliseconds. */
     public double otherMillis(double percent) {
         return others.getValueAtPercentile(percent) / 1e6;
     }

@@ -2,7 +2,7 @@ package io.ringkv.lab.run;
 
 import java.util.List;
 
-/** What is done to the cluster while a run goes on. */
+/** Injects faults into the cluster during a run. */
 public interface FaultInjector {
     /** Begins; returns at once. What is done is added to the record. */
     void start(Recorder recorder);
@@ -14,10 +14,10 @@ public interface FaultInjector {
     void heal();
 
     /** Ends, and undoes what was done, without waiting for the cluster to work again. */
-    default void breakOff() {}
+    default void abort() {}
 
-    /** Sentences on what could not be done, or undone, so far. With any, nobody can call the run good. Any thread. */
-    default List<String> troubles() {
+    /** The faults that could not be injected or undone so far. Any entry rules out the verdict OK. Any thread. */
+    default List<String> problems() {
         return List.of();
     }
 

@@ -29,22 +29,23 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run: prepare, load while faults happen, heal, read what is left, and check. Used once, by one thread.
+ * Executes one run: prepares, applies load under faults, heals, does the final reads, and checks. Used once, by one
+ * thread.
  *
- * <p>The callers live in this process; the cluster is wherever the endpoints are.
+ * <p>The callers run in this process; the cluster is wherever the endpoints point.
  */
 public final class LabRun {
-    private static final Duration PATIENCE = Duration.ofSeconds(90);
-    private static final Duration PATIENCE_AFTER_BREACH = Duration.ofSeconds(3);
+    private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(90);
+    private static final Duration RECOVERY_TIMEOUT_AFTER_BREACH = Duration.ofSeconds(3);
     private static final long MEAN_CUT_MILLIS = 500;
     private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
-    /** Why a load ended that somebody has ended. {@code scripts/faults/all} looks for it. */
-    private static final String TOLD = "it was told to";
+    /** The reason given when a signal ended the load. {@code scripts/faults/all} looks for "told to". */
+    private static final String STOP_REQUESTED = "it was told to stop";
 
     private final String endpoints;
     private final RunPlan plan;
     private final RunListener listener;
-    private final FaultInjector disturbance;
+    private final FaultInjector injector;
     private final UnaryOperator<RingKvClient> around;
     private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
     private final CountDownLatch endWanted = new CountDownLatch(1);
@@ -54,31 +55,31 @@ public final class LabRun {
     private long connectionsCut;
     private final ReplicaWatch replicas = new ReplicaWatch();
     private final List<String> doubts = new ArrayList<>();
-    private Duration patience = PATIENCE;
+    private Duration recoveryTimeout = RECOVERY_TIMEOUT;
     private String note = "";
 
-    /** @param disturbance what is done to the cluster meanwhile */
-    public LabRun(String endpoints, RunPlan plan, FaultInjector disturbance, RunListener listener) {
-        this(endpoints, plan, disturbance, listener, client -> client);
+    /** @param injector injects the faults */
+    public LabRun(String endpoints, RunPlan plan, FaultInjector injector, RunListener listener) {
+        this(endpoints, plan, injector, listener, client -> client);
     }
 
     /** @param around what callers use instead of a client */
     public LabRun(
             String endpoints,
             RunPlan plan,
-            FaultInjector disturbance,
+            FaultInjector injector,
             RunListener listener,
             UnaryOperator<RingKvClient> around) {
         this.endpoints = endpoints;
         this.plan = plan;
-        this.disturbance = disturbance;
+        this.injector = injector;
         this.listener = listener;
         this.around = around;
     }
 
-    /** Waits after the end only so long for the cluster to do what it must, not {@link #PATIENCE}. */
-    LabRun withPatience(Duration shorter) {
-        patience = shorter;
+    /** Replaces {@link #RECOVERY_TIMEOUT}, the time that the cluster has to recover after the load. */
+    LabRun withRecoveryTimeout(Duration shorter) {
+        recoveryTimeout = shorter;
         return this;
     }
 
@@ -116,19 +117,19 @@ public final class LabRun {
         Workload workload =
                 plan.workload().create(space, map, plan.keys(), plan.load().callers());
         Load load = new Load(workload, plan.load(), clients, endpoints, recorder);
-        String unprepared = load.performAll(workload.firstCalls(), patience);
+        String unprepared = load.performAll(workload.firstCalls(), recoveryTimeout);
         if (!unprepared.isEmpty()) {
             throw new RingKvException(ErrorCode.UNAVAILABLE, "The cluster cannot be used: " + unprepared);
         }
         listener.begins(endWanted::countDown);
-        listener.say("load: " + plan.workload() + " by " + plan.load().callers() + " callers for "
+        listener.say("load: " + plan.workload() + " with " + plan.load().callers() + " callers for "
                 + plan.time().toSeconds() + " s, on " + map.shards().size() + " shards");
         long from = recorder.nowNanos();
         toNanos = from + plan.time().toNanos();
-        disturbance.start(recorder);
+        injector.start(recorder);
         LeaderWatch leaders = LeaderWatch.start(clients.get(0), recorder, replicas);
         long quiet;
-        // The watch goes on while the cluster heals: that is when replicas come back, and when wrong ones are mended.
+        // Keep watching while the cluster heals: that is when replicas come back and divergent ones are repaired.
         try (leaders) {
             try {
                 perform(load, connections, recorder, from);
@@ -138,12 +139,12 @@ public final class LabRun {
             }
         }
         listener.say("comparing replicas");
-        ConvergenceWait agreeing =
-                new ConvergenceWait(clients.get(0), ConvergenceWait.Clock.of(recorder), replicas, space, patience);
-        doubt("The store takes no writes after the end: ", agreeing.writeToAllShards(map));
-        ReplicaFindings equality = agreeing.await(Math.max(quiet, recorder.lastFaultNanos()));
-        listener.say("reading what is left");
-        doubt("Not all that is left could be read: ", load.performAll(workload.lastCalls(), patience));
+        ConvergenceWait convergence = new ConvergenceWait(
+                clients.get(0), ConvergenceWait.Clock.of(recorder), replicas, space, recoveryTimeout);
+        doubt("The store accepts no writes after the load: ", convergence.writeToAllShards(map));
+        ReplicaFindings equality = convergence.await(Math.max(quiet, recorder.lastFaultNanos()));
+        listener.say("reading the final state");
+        doubt("The final state could not be read completely: ", load.performAll(workload.lastCalls(), recoveryTimeout));
         History history = recorder.history();
         listener.recorded(history);
         return result(
@@ -171,11 +172,11 @@ public final class LabRun {
             try (@Nullable ConnectionCutter cutter = cutter(connections)) {
                 watch(load, recorder, from);
                 // What is broken now would only hold up the last operations.
-                disturbance.end();
+                injector.end();
                 connectionsCut = cutter == null ? 0 : cutter.cuts();
             }
         } catch (IllegalStateException e) {
-            doubt("The load did not end as it should: ", e.getMessage());
+            doubt("The load did not stop cleanly: ", e.getMessage());
         }
         Throwable failure = load.failure();
         if (failure != null) {
@@ -188,15 +189,15 @@ public final class LabRun {
         try {
             if (replicas.hasSeenBreach()) {
                 // The verdict is certain; to wait for shards that may be gone would only put it off for minutes.
-                disturbance.breakOff();
-                patience = PATIENCE_AFTER_BREACH;
+                injector.abort();
+                recoveryTimeout = RECOVERY_TIMEOUT_AFTER_BREACH;
             } else {
-                disturbance.heal();
+                injector.heal();
             }
         } catch (RuntimeException e) {
             doubt("The cluster did not heal: ", e.getMessage());
         }
-        disturbance.troubles().forEach(trouble -> doubt("", trouble));
+        injector.problems().forEach(problem -> doubt("", problem));
     }
 
     private @Nullable ConnectionCutter cutter(CuttableConnections connections) {
@@ -206,12 +207,12 @@ public final class LabRun {
                 : null;
     }
 
-    /** Tells of every second until time is over, somebody wants the end, or nothing more can come of it. */
+    /** Reports every second until the time is over, a signal arrives, or continuing is pointless. */
     private void watch(Load load, Recorder recorder, long from) throws InterruptedException {
         int number = 1;
         while (recorder.nowNanos() < toNanos) {
             long next = Math.min(toNanos, from + number * SECOND_NANOS);
-            String reason = TOLD;
+            String reason = STOP_REQUESTED;
             if (!endWanted.await(next - recorder.nowNanos(), TimeUnit.NANOSECONDS)) {
                 listener.second(number++, load.counts().sinceLast());
                 reason = reasonToEnd(load, recorder);
@@ -229,12 +230,12 @@ public final class LabRun {
             return plan.operationsMax() + " operations were recorded";
         }
         if (replicas.hasSeenBreach()) {
-            return "voters changed against the rules";
+            return "a voter change violated the membership rules";
         }
-        if (disturbance.isStuck()) {
-            return "the cluster could not be mended";
+        if (injector.isStuck()) {
+            return "a fault could not be undone";
         }
-        return load.failure() == null ? "" : "a caller was lost";
+        return load.failure() == null ? "" : "a caller ended unexpectedly";
     }
 
     private RunResult result(

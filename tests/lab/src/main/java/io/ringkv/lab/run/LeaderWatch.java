@@ -14,10 +14,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/** Asks the shard manager again and again who leads what, and how the replicas are. Used by one thread, besides its own. */
+/**
+ * Polls the shard manager for the leader of each shard and the state of the replicas. Used by one thread, besides its
+ * own.
+ */
 final class LeaderWatch implements AutoCloseable {
     private static final long POLL_MILLIS = 250;
-    private static final Duration PATIENCE = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
     private static final int MOST_CHANGES = 100_000;
 
     private final RingKvClient client;
@@ -45,13 +48,13 @@ final class LeaderWatch implements AutoCloseable {
         while (!stop) {
             try {
                 ClusterStatus status =
-                        client.blocking().status(ReadOptions.defaults().withTimeout(PATIENCE));
+                        client.blocking().status(ReadOptions.defaults().withTimeout(TIMEOUT));
                 if (status.getComplete()) {
                     see(status, clock.nowNanos());
                     replicas.see(status, clock.nowNanos());
                 }
             } catch (RingKvException unanswered) {
-                // The managers may be the ones that are disturbed. What was seen last goes on.
+                // A fault may have hit the managers. The last observation stays valid.
             }
             try {
                 TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);

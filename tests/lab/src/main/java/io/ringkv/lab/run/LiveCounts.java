@@ -7,7 +7,7 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 import org.jspecify.annotations.Nullable;
 
-/** What is shown while a run goes on. Any thread counts; one reads. */
+/** Counts operations and latencies for the progress output. Any thread counts; one reads. */
 public final class LiveCounts {
     private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(10);
     private static final int DIGITS = 2;

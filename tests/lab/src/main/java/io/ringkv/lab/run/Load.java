@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** All callers of a run. {@link #close} stops them and waits for what they have under way. */
+/** Runs the callers of a run. {@link #close} stops them and waits for their operations in flight. */
 public final class Load implements AutoCloseable {
     private static final long RETRY_MILLIS = 200;
     /** Some operations are processes, which take long to start where others get no time. */
@@ -31,7 +31,7 @@ public final class Load implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
 
     /**
-     * @param clients as many as the options say, and behind them one that only reads; they belong to whoever made them
+     * @param clients as many as the options say, and behind them one that only reads; the caller closes them
      * @param endpoints where the store is
      */
     public Load(
@@ -59,13 +59,13 @@ public final class Load implements AutoCloseable {
      *
      * @return what is left undone, in words; empty if nothing is
      */
-    public String performAll(List<Call> calls, Duration patience) throws InterruptedException {
+    public String performAll(List<Call> calls, Duration timeout) throws InterruptedException {
         Caller caller = new Caller(access(0), recorder, new LiveCounts(), Pace.closedLoop());
-        long deadline = System.nanoTime() + patience.toNanos();
+        long deadline = System.nanoTime() + timeout.toNanos();
         List<Operation> undone = new ArrayList<>();
         int succeeded = 0;
         for (Call call : calls) {
-            if (!undone.isEmpty() && System.nanoTime() - deadline > patience.toNanos()) {
+            if (!undone.isEmpty() && System.nanoTime() - deadline > timeout.toNanos()) {
                 break;
             }
             Operation done = caller.perform(call);
@@ -82,7 +82,7 @@ public final class Load implements AutoCloseable {
         return undone.isEmpty()
                 ? ""
                 : calls.size() - succeeded + " of " + calls.size() + " operations did not succeed within "
-                        + patience.toSeconds() + " s, first: " + undone.get(0);
+                        + timeout.toSeconds() + " s, first: " + undone.get(0);
     }
 
     /** Starts the callers. */
@@ -118,7 +118,7 @@ public final class Load implements AutoCloseable {
     }
 
     /**
-     * Stops all callers; each first gets the outcome of what it has under way, within the time limit of operations.
+     * Stops all callers; each first gets the outcome of what it has under way, within the operation timeout.
      *
      * @throws IllegalStateException if one does not: what it does stays in the record as of unknown outcome
      */
@@ -137,7 +137,7 @@ public final class Load implements AutoCloseable {
         for (Thread thread : threads) {
             if (thread.isAlive()) {
                 throw new IllegalStateException(
-                        thread.getName() + " does not end: an operation is far beyond its time limit");
+                        thread.getName() + " does not stop: an operation is far beyond its timeout");
             }
         }
     }

@@ -3,7 +3,7 @@ package io.ringkv.lab.run;
 import java.time.Duration;
 
 /**
- * How a run puts load on the store. Immutable.
+ * The concurrency, rate and timeout of a run's load. Immutable.
  *
  * @param callers how many operations may be under way at a time: threads
  * @param clients over how many client instances the callers are spread; there is one more, which only reads
@@ -16,7 +16,7 @@ public record LoadOptions(int callers, int clients, double ratePerSecond, Durati
     public LoadOptions {
         if (callers < 1 || callers > 1_024 || clients < 1 || clients > callers) {
             throw new IllegalArgumentException(callers + " callers with " + clients
-                    + " clients (expected: 1 to 1024, and no more clients than that)");
+                    + " clients (expected: 1 to 1024 callers, and no more clients than callers)");
         }
         if (!(ratePerSecond >= 0 && ratePerSecond <= 1e6)) {
             throw new IllegalArgumentException("rate: " + ratePerSecond + " (expected: 0 to 1000000)");

@@ -5,8 +5,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * When a caller begins its next operation. In a closed loop at once; at a fixed rate when its turn has come, whatever the
- * store does: what a stall holds up then counts as latency. Used by one thread.
+ * Decides when a caller starts its next operation. In a closed loop it starts immediately. At a fixed rate it starts
+ * when it is due, so that the time by which a stall delays it counts as latency. Used by one thread.
  */
 final class Pace {
     private static final long LONGEST_SLEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

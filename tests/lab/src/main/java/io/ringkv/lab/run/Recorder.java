@@ -13,9 +13,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes down what all callers do, on one monotonic clock, up to a limit. Each caller writes into a log of its own; the only
- * thing they share is a counter that is touched once per thousand operations, so that recording orders nothing that the
- * store should have ordered.
+ * Records the operations of all callers on one monotonic clock, up to a limit. Each caller writes to its own log. They
+ * share only a counter that is updated once per thousand operations, so that recording does not impose an order that
+ * the store should have provided.
  */
 public final class Recorder {
     private static final int BLOCK = 1_024;
@@ -50,7 +50,7 @@ public final class Recorder {
         return log;
     }
 
-    /** Takes down something that was done to the cluster. Any thread. */
+    /** Records a fault event. Any thread. */
     public void add(FaultEvent fault) {
         faults.add(fault);
     }
@@ -79,7 +79,7 @@ public final class Recorder {
             return process;
         }
 
-        /** Makes sure that the next operation can be taken down; false when the limit is reached. */
+        /** Makes sure that the next operation can be recorded; false when the limit is reached. */
         boolean reserve() {
             if (left == 0) {
                 if (reserved.addAndGet(BLOCK) > operationsMax) {
@@ -91,7 +91,7 @@ public final class Recorder {
             return true;
         }
 
-        /** Takes down an operation that is about to begin, as it shall stand if its end is never heard of. */
+        /** Records an operation that is about to begin, in the form that it keeps if it never completes. */
         synchronized void begin(Operation operation) {
             open = operation;
         }
@@ -103,7 +103,7 @@ public final class Recorder {
             }
         }
 
-        /** Takes down the end of the operation that began last. */
+        /** Records the completion of the operation that began last. */
         synchronized void add(Operation operation) {
             open = null;
             operations.add(operation);

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Whether the replicas of each shard are equal. Immutable.
+ * The result of comparing the replicas of each shard. Immutable.
  *
  * @param verdict VIOLATED if two had different states after the same entry of their log, at any time, or voters changed
  *     against the rules; UNKNOWN if not all of them could be compared after the end

@@ -21,9 +21,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers what replicas said of their states during a run, and compares. Two different digests at the same index of the same
- * log are a difference, even if the cluster has found and mended it before the end. So is one between the voters and
- * what they should be ({@link VoterWatch}). Has no clock; safe for use by any thread.
+ * Collects and compares the digests that replicas report during a run. Two different digests at the same index of the
+ * same log are a violation, even if the cluster detects and repairs the divergence later. So is a voter change that
+ * breaks the rules of {@link VoterWatch}. Has no clock; safe for use by any thread.
  */
 final class ReplicaWatch {
     /** Of each shard, so that a run of many hours fits into memory; the oldest are forgotten. */
@@ -31,7 +31,7 @@ final class ReplicaWatch {
 
     private static final int DIFFERENCES_MAX = 20;
 
-    /** By life of a shard: another life has another log. */
+    /** By Raft group: each incarnation of a shard has its own log. */
     private final Map<ByteString, Log> logs = new HashMap<>();
 
     private final List<String> differences = new ArrayList<>();
@@ -118,7 +118,7 @@ final class ReplicaWatch {
         return !breaches.isEmpty();
     }
 
-    /** The newest entry that any replica spoke of, by life of the shard. */
+    /** The highest index that any replica reported, by Raft group. */
     synchronized Map<ByteString, Long> newestIndexes() {
         Map<ByteString, Long> indexes = new HashMap<>();
         logs.forEach((group, log) -> indexes.put(group, log.newestIndex));
@@ -126,10 +126,10 @@ final class ReplicaWatch {
     }
 
     /**
-     * Judges.
+     * Returns the result of the comparison.
      *
-     * @param floors entries that the common state must contain, by life of the shard; nobody knows of one that is not there
-     * @param quietNanos since when nothing was harmed or written
+     * @param floors the index that the common state must include, by Raft group; a group without one is undecided
+     * @param quietNanos time of the last fault or write of the load
      */
     synchronized ReplicaFindings findings(Map<ByteString, Long> floors, long quietNanos) {
         List<Agreement> agreements = new ArrayList<>();
@@ -157,13 +157,14 @@ final class ReplicaWatch {
             case OK -> "the replicas of each of " + agreed + " shards are equal";
             case VIOLATED ->
                 differences.isEmpty()
-                        ? "voters changed against the rules: "
+                        ? "a voter change violated the membership rules: "
                                 + breaches.iterator().next()
                         : "replicas differ: " + differences.get(0);
             case UNKNOWN ->
                 missing.isEmpty()
-                        ? "no manager said anything of replicas"
-                        : "not all replicas were seen at a common entry, of shards " + String.join(", ", missing);
+                        ? "no manager reported the state of the replicas"
+                        : "not all replicas reported a digest for a common log index, in shards "
+                                + String.join(", ", missing);
         };
     }
 

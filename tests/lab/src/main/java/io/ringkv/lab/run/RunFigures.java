@@ -15,7 +15,7 @@ import java.util.function.Function;
 import org.HdrHistogram.Histogram;
 
 /**
- * What a run did, in numbers. Immutable.
+ * The statistics of a run. Immutable.
  *
  * @param operations how many were done under load
  * @param succeeded of these: happened, or were refused for their condition
@@ -24,7 +24,7 @@ import org.HdrHistogram.Histogram;
  * @param errors how often each error came
  * @param latency of those that succeeded, in nanoseconds; at a fixed rate from when it was their turn
  * @param seconds whole seconds of the load, one after the other
- * @param gaps longest time without a successful change, per shard that somebody tried to change
+ * @param gaps longest time without a successful change, per shard on which writes were attempted
  * @param shards how many operations on single shards succeeded
  */
 public record RunFigures(
@@ -54,15 +54,15 @@ public record RunFigures(
     public record Second(long succeeded, long errors, double p50Millis, double p99Millis, double maxMillis) {}
 
     /**
-     * A time without a successful change. Where nobody tries nothing can succeed, so only the time counts in which somebody did.
+     * A period without a successful write. Only time in which a write was being attempted counts.
      *
-     * @param sinceNanos when the last one succeeded, or when this began to be measured
-     * @param fromNanos when somebody tried first after that
-     * @param toNanos when the next one succeeded, or when this was measured no more
-     * @param triedNanos how long somebody tried
+     * @param sinceNanos when the last write succeeded, or the measurement began
+     * @param fromNanos when the next write was first attempted
+     * @param toNanos when the next write succeeded, or the measurement ended
+     * @param triedNanos how long writes were being attempted
      */
     public record Gap(long sinceNanos, long fromNanos, long toNanos, long triedNanos) {
-        /** How long somebody tried in vain. */
+        /** How long writes were attempted without success. */
         public double millis() {
             return triedNanos / 1e6;
         }
@@ -137,7 +137,7 @@ public record RunFigures(
         return latency.getValueAtPercentile(percent) / 1e6;
     }
 
-    /** The longest of the gaps; empty if nobody tried to change anything. */
+    /** The longest gap; empty if no write was attempted. */
     public Optional<Map.Entry<ShardId, Gap>> longestGap() {
         return gaps.entrySet().stream()
                 .max(Comparator.comparingDouble(entry -> entry.getValue().millis()));
@@ -198,7 +198,7 @@ public record RunFigures(
 
     private static Map<ShardId, Gap> gaps(
             List<Operation> operations, long fromNanos, long toNanos, Function<Operation, Optional<ShardId>> shardOf) {
-        Changes changes = new Changes(operations, shardOf);
+        WriteAttempts changes = new WriteAttempts(operations, shardOf);
         Map<ShardId, Gap> gaps = new TreeMap<>(Comparator.comparingInt(ShardId::value));
         changes.shards()
                 .forEach(shard -> changes.gaps(shard, fromNanos, toNanos)

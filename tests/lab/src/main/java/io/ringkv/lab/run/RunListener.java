@@ -2,7 +2,7 @@ package io.ringkv.lab.run;
 
 import io.ringkv.testing.lab.history.History;
 
-/** Is told what a run is doing. Called by the thread that runs it. */
+/** Receives the progress of a run. Called by the thread that executes the run. */
 public interface RunListener {
     /** Something happens now. */
     void say(String text);

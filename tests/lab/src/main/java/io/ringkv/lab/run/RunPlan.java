@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * What a run shall do. Immutable.
+ * The workload, load and duration of a run. Immutable.
  *
  * @param workload what callers do
  * @param load how much of it
@@ -25,7 +25,7 @@ public record RunPlan(
         Objects.requireNonNull(load, "load");
         Objects.requireNonNull(name, "name");
         if (time.isNegative() || time.isZero()) {
-            throw new IllegalArgumentException("time: " + time + " (expected: more than nothing)");
+            throw new IllegalArgumentException("time: " + time + " (expected: more than zero)");
         }
         if (keys < MIN_KEYS || keys > 100_000) {
             throw new IllegalArgumentException("keys: " + keys + " (expected: " + MIN_KEYS + " to 100000)");

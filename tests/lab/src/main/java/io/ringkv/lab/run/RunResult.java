@@ -17,10 +17,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * What came of a run. Immutable.
+ * The result of a run. Immutable.
  *
  * @param history all that was done, preparation and last reads included
- * @param fromNanos begin of the load, on the clock of the history
+ * @param fromNanos start of the load, on the clock of the history
  * @param toNanos end of the load
  * @param figures of the load
  * @param failovers what it cost writers that shards lost their leaders, by kind of fault
@@ -31,7 +31,7 @@ import java.util.TreeSet;
  * @param clientRetries attempts of the clients after the first
  * @param connectionsCut connections of the clients that were cut by the lab
  * @param note why the run says less than it should; empty if it says all
- * @param doubts sentences on what did not go as it must: with any, nobody can say that all is well
+ * @param doubts problems of the run itself; any entry rules out the verdict OK
  */
 public record RunResult(
         History history,
@@ -79,7 +79,7 @@ public record RunResult(
         if (left.isEmpty()) {
             return this;
         }
-        String more = "asked for, but never made: " + String.join(", ", left);
+        String more = "requested but never injected: " + String.join(", ", left);
         return new RunResult(
                 history,
                 fromNanos,

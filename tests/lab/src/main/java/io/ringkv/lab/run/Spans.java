@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 
-/** Times that may overlap, taken together. Immutable. */
+/** The union of possibly overlapping time intervals. Immutable. */
 final class Spans {
     private final long[] begins;
     private final long[] ends;

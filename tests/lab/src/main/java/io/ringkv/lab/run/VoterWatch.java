@@ -16,19 +16,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Watches that the voters of one Raft group change by the rules. Where one is broken, it takes two or three more faults at the
- * right moments until a client gets a wrong answer, so a history alone would hardly ever show it.
+ * Checks that the voters of one Raft group change according to the membership rules. After a rule is broken it takes
+ * two or three more well-timed faults until a client gets a wrong result, so a history alone would rarely show it.
  *
  * <ul>
- *   <li>The committed voters are the published ones, but for the one voter that an operation is adding or removing.
+ *   <li>The committed voters are the published ones, except for the one voter that an operation is adding or removing.
  *   <li>No published voter has deleted its replica.
- *   <li>A replica that is made anew begins at no lower term than one in which its server was a voter.
+ *   <li>A recreated replica does not start at a lower term than one in which its server was a voter.
  * </ul>
  *
- * <p>It sees samples: what is over between two of them is missed. Has no clock; used by one thread at a time.
+ * <p>It sees only samples, and misses what is over between two of them. Has no clock; used by one thread at a time.
  */
 final class VoterWatch {
-    /** A manager that was deposed and has not noticed holds new reports against an old shard map; not for so long. */
+    /** A deposed manager that has not noticed compares new reports with an old shard map, but not for this long. */
     private static final long CERTAIN_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** Until an undoing has found out what the voters are, the change that it undoes may have been made. */
@@ -45,14 +45,14 @@ final class VoterWatch {
      * Takes the next sample, and returns a sentence for each rule that is broken.
      *
      * @param operations under way at that moment, of all shards
-     * @param names of servers, for people
+     * @param names gives the label of a server
      */
     List<String> see(ShardStatus shard, List<OperationStatus> operations, Function<Long, String> names, long nowNanos) {
         List<String> suspicions = new ArrayList<>();
         compareVoters(shard, operations, names, suspicions);
         for (ReplicaStatus replica : shard.getReplicasList()) {
             if (replica.getLedgerState() == LedgerState.LEDGER_STATE_REMOVED) {
-                suspicions.add(names.apply(replica.getServerId()) + " is a voter, and has deleted its replica");
+                suspicions.add(names.apply(replica.getServerId()) + " is a voter but has deleted its replica");
             }
         }
         suspectedSinceNanos.keySet().retainAll(suspicions);
@@ -83,8 +83,8 @@ final class VoterWatch {
             agreedIndex = shard.getConfigurationIndex();
         } else if (published.equals(agreedVoters)
                 && (changed.size() > 1 || !isOrdered(changed.get(0), shard, operations))) {
-            found.add("its voters went from " + list(published, names) + " to " + list(committed, names)
-                    + (changed.size() > 1 ? ", more than one change at a time" : ", which no operation wants"));
+            found.add("its voters changed from " + list(published, names) + " to " + list(committed, names)
+                    + (changed.size() > 1 ? ", more than one change at a time" : ", which no operation requested"));
         }
     }
 

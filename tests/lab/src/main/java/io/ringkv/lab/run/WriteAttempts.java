@@ -14,29 +14,29 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** When each shard was changed successfully, and when somebody tried to. Immutable. */
-final class Changes {
+/** Indexes, per shard, when writes were attempted and when they succeeded. Immutable. */
+final class WriteAttempts {
     private final Map<ShardId, Tries> shards = new TreeMap<>(Comparator.comparingInt(ShardId::value));
 
     /**
      * What was tried on one shard.
      *
      * @param successes when changes succeeded, in this order
-     * @param waiting when somebody waited for one, or tried in vain again and again
+     * @param waiting when a caller was waiting for a write, or was failing repeatedly
      */
     private record Tries(long[] successes, Spans waiting) {
-        /** Who gives up and comes back later has waited all the time, unless others succeeded meanwhile. */
+        /** A caller that gives up and retries later counts as waiting throughout, unless others succeeded meanwhile. */
         static Tries of(List<Operation> changes) {
             changes.sort(Comparator.comparingLong(Operation::endNanos));
             List<Spans.Span> waiting = new ArrayList<>();
-            long inVainSince = Long.MAX_VALUE;
+            long failingSince = Long.MAX_VALUE;
             for (Operation change : changes) {
                 if (change.succeeded()) {
                     waiting.add(new Spans.Span(change.startNanos(), change.endNanos()));
-                    inVainSince = Long.MAX_VALUE;
+                    failingSince = Long.MAX_VALUE;
                 } else {
-                    inVainSince = Math.min(inVainSince, change.startNanos());
-                    waiting.add(new Spans.Span(inVainSince, change.endNanos()));
+                    failingSince = Math.min(failingSince, change.startNanos());
+                    waiting.add(new Spans.Span(failingSince, change.endNanos()));
                 }
             }
             long[] successes = changes.stream()
@@ -61,7 +61,7 @@ final class Changes {
     }
 
     /** Takes those operations that are changes of a single shard. */
-    Changes(List<Operation> operations, Function<Operation, Optional<ShardId>> shardOf) {
+    WriteAttempts(List<Operation> operations, Function<Operation, Optional<ShardId>> shardOf) {
         Map<ShardId, List<Operation>> changes = new TreeMap<>(Comparator.comparingInt(ShardId::value));
         for (Operation operation : operations) {
             if (!operation.function().isRead()) {
@@ -73,7 +73,7 @@ final class Changes {
         changes.forEach((shard, all) -> shards.put(shard, Tries.of(all)));
     }
 
-    /** The shards that somebody tried to change. */
+    /** The shards on which writes were attempted. */
     Set<ShardId> shards() {
         return shards.keySet();
     }

@@ -18,11 +18,12 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * A server, sabotaged or not, whom the instructions of the manager can reach late, and more than once. Nothing is wrong with it
- * for that: it must bear this, as a thread or a process may stand still anywhere between an instruction and its effect.
+ * Wraps a server, sabotaged or not, so that the manager's instructions can reach it late and more than once. This is
+ * not a bug: a server must tolerate it, because a thread or process may stall anywhere between an instruction and its
+ * effect.
  *
- * @param server what it is made of otherwise
- * @param delivery is asked before each heartbeat
+ * @param server the parts to wrap
+ * @param delivery is queried before each heartbeat
  */
 public record DelayingParts(ServerParts server, Supplier<Delivery> delivery) implements ServerParts {
     @Override

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** A server that answers writes as soon as its own replica was handed them, before others have them. */
+/** A sabotaged server that acknowledges writes as soon as it has submitted them to its replica, before they commit. */
 final class EarlyAnswers implements ServerParts {
     @Override
     public ReplicaHost replicas(ReplicaHost replicas) {

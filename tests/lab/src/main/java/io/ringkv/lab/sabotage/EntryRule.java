@@ -15,7 +15,7 @@ import io.ringkv.server.shard.Position;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Applies something else than what an operation of the log says. Used by one thread at a time. */
+/** A rule that rewrites the operations of the log before they are applied. Used by one thread at a time. */
 @FunctionalInterface
 interface EntryRule {
     /**
@@ -122,7 +122,7 @@ interface EntryRule {
                 }
                 return instead.finish(entry.header());
             } catch (EntryFormatException e) {
-                throw new EngineFailedException("the entry cannot be written anew", e);
+                throw new EngineFailedException("the entry cannot be rewritten", e);
             }
         }
     }

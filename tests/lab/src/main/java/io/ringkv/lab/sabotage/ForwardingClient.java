@@ -24,7 +24,7 @@ import io.ringkv.rpc.ClusterStatus;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/** A client that does what another does. Subclasses do one thing wrong. */
+/** A client that delegates to another. Each subclass introduces one bug. */
 class ForwardingClient implements RingKvClient {
     private final RingKvClient real;
 

@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** An engine that does what another does. Subclasses do one thing wrong. */
+/** An engine that delegates to another. Each subclass introduces one bug. */
 class ForwardingEngine implements ShardEngine {
     private final ShardEngine real;
 

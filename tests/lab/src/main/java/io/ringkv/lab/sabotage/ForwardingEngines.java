@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** Makes engines with something around each. */
+/** An engine factory that wraps each engine it opens. */
 class ForwardingEngines implements ShardEngines {
     private final ShardEngines real;
     private final UnaryOperator<ShardEngine> around;

@@ -9,7 +9,7 @@ import io.ringkv.server.replica.ShardReplica;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The replicas of a server as they are; a subclass says what is different. */
+/** A replica host that delegates to another. Subclasses override what they change. */
 abstract class ForwardingHost implements ReplicaHost {
     final ReplicaHost real;
 

@@ -14,7 +14,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Applies the operations of an entry in the order of a hash map, which is another one in every process. */
+/** A sabotaged engine that applies the operations of an entry in hash map order, which differs between processes. */
 final class HashOrder extends ForwardingEngine {
     HashOrder(ShardEngine real) {
         super(real);

@@ -15,7 +15,9 @@ import org.apache.ratis.util.TimeDuration;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes the voters of a shard by Ratis' own client, past all rules of RingKV. For sabotage only. Thread-safe. */
+/**
+ * Changes the voters of a shard with Ratis' own client, bypassing all rules of RingKV. For sabotage only. Thread-safe.
+ */
 public final class RatisAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(RatisAdmin.class);
     private static final int ATTEMPTS = 10;

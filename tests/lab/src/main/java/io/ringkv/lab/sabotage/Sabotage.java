@@ -18,113 +18,120 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that can be made wrong by name: servers or clients in which one part is wrong, for a run of the lab. */
+/**
+ * The deliberate bugs that {@code --sabotage} can enable in servers or clients, to verify that the lab detects them.
+ */
 public enum Sabotage {
-    /** Reads ask nobody. */
-    NO_BARRIER("a server answers reads from what it has, whoever leads", runs(REGISTER, "move", 30)) {
+    /** Reads skip the read barrier. */
+    NO_BARRIER(
+            "a server serves reads from its local state without confirming that it is the leader",
+            runs(REGISTER, "move", 30)) {
         @Override
         public ServerParts server(String label) {
             return WrongReads.withoutBarrier();
         }
     },
-    /** Reads ask too early. */
-    EARLY_ROUND("a read is confirmed by a round that began up to 5 s before the read", runs(REGISTER, "move", 30)) {
+    /** Reads reuse an old leadership check. */
+    EARLY_ROUND(
+            "a read is confirmed by a leadership check that began up to 5 s before the read",
+            runs(REGISTER, "move", 30)) {
         @Override
         public ServerParts server(String label) {
             return WrongReads.withEarlierRound();
         }
     },
-    /** The power must not fail. */
+    /** Writes are not durable. */
     NO_FSYNC(
-            "a server does not wait until what it has written is on the disk",
+            "a server does not fsync what it has written",
             runs(SET, "power", 40).withTargets(Target.ALL_SERVERS)) {
         @Override
-        public boolean writesThrough() {
+        public boolean fsyncs() {
             return false;
         }
     },
-    /** Nothing is remembered of requests. */
-    NO_SESSION_TABLE("a request that is sent again is applied again", runs(COUNTER, "none", 10)) {
+    /** Requests are not deduplicated. */
+    NO_SESSION_TABLE("a retried request is applied again", runs(COUNTER, "none", 10)) {
         @Override
         public ServerParts server(String label) {
             return EntryRule.server(WrongApplying::withoutSessionTable);
         }
     },
     /** Snapshots without sessions. */
-    SNAPSHOT_WITHOUT_SESSIONS("snapshots lack the sessions of clients", runs(COUNTER, "kill", 30)) {
+    SNAPSHOT_WITHOUT_SESSIONS("snapshots do not contain the client sessions", runs(COUNTER, "kill", 30)) {
         @Override
         public ServerParts server(String label) {
             return snapshots(engine -> SnapshotEdit.onWriting(engine, SnapshotEdit.Contents::withoutSessions));
         }
     },
     /** Sessions do not survive a restart. */
-    SESSIONS_LOST_AT_RESTART("a replica that starts again has forgotten the sessions", runs(COUNTER, "kill", 30)) {
+    SESSIONS_LOST_AT_RESTART("a restarted replica has lost the client sessions", runs(COUNTER, "kill", 30)) {
         @Override
         public ServerParts server(String label) {
             return snapshots(engine -> SnapshotEdit.onLoading(engine, SnapshotEdit.Contents::withoutSessions));
         }
     },
     /**
-     * Answers before the majority has it. A kill shows that only if it falls into the moment before an entry is sent; a leader
-     * that is cut off goes on answering until it notices, and the others go on without all of that.
+     * Acknowledges before a majority has the entry. A kill exposes this only if it hits the moment before an entry is
+     * sent. A partitioned leader keeps acknowledging until it notices, and the others continue without those writes.
      */
     EARLY_ANSWER(
-            "a leader answers writes before they are committed",
+            "a leader acknowledges writes before they are committed",
             runs(SET, "partition", 100).withTargets(Target.LEADER).withRate(200)) {
         @Override
         public ServerParts server(String label) {
             return new EarlyAnswers();
         }
     },
-    /** Replays what it has. */
-    TWICE_AFTER_RESTART("a replica that starts again applies its log twice", runs(COUNTER, "kill", 30)) {
+    /** The log is replayed twice. */
+    TWICE_AFTER_RESTART("a restarted replica applies its log twice", runs(COUNTER, "kill", 30)) {
         @Override
         public ServerParts server(String label) {
             return EntryRule.server(WrongApplying::twiceAfterOpening);
         }
     },
-    /** Leaves something out. */
-    SKIPPED_WRITE("one server does not apply every fiftieth write", runs(REGISTER, "none", 10)) {
+    /** One replica skips writes. */
+    SKIPPED_WRITE("one server skips every fiftieth write", runs(REGISTER, "none", 10)) {
         @Override
         public ServerParts server(String label) {
             return label.equals("s2") ? EntryRule.server(WrongApplying::withGaps) : ServerParts.STANDARD;
         }
     },
-    /** Snapshots say more than they hold. */
+    /** Snapshots are stale. */
     SNAPSHOT_BEHIND(
-            "a snapshot holds an earlier state than it says",
+            "a snapshot contains an older state than its index says",
             runs(REGISTER, "kill", 30).withKeys(100)) {
         @Override
         public ServerParts server(String label) {
             return snapshotsWith(SnapshotEdit::oneBehind);
         }
     },
-    /** Conditions that are not looked at. */
+    /** Expected revisions are ignored. */
     CAS_WITHOUT_REVISION(
-            "a change that expects a revision is made whatever the revision is", runs(REGISTER, "none", 10)) {
+            "a write that expects a revision is applied whatever the revision is", runs(REGISTER, "none", 10)) {
         @Override
         public ServerParts server(String label) {
             return EntryRule.server(WrongApplying::withoutRevisionCheck);
         }
     },
     /** Scans with a hole. */
-    SKIPPED_PAGE("a scan leaves out the second page of a shard", runs(SCAN, "none", 10)) {
+    SKIPPED_PAGE("a scan skips the second page of a shard", runs(SCAN, "none", 10)) {
         @Override
         public ServerParts server(String label) {
             return ForwardingEngines.server(WrongReads::withoutSecondPage);
         }
     },
-    /** The dead return. */
+    /** Deleted keys reappear. */
     DELETED_RETURNS(
-            "a snapshot keeps what was deleted since the one before",
+            "a snapshot keeps the keys that were deleted since the previous one",
             runs(REGISTER, "kill", 30).withKeys(100)) {
         @Override
         public ServerParts server(String label) {
             return snapshotsWith(SnapshotEdit::overTheFormer);
         }
     },
-    /** Time of day decides. */
-    CLOCK_IN_APPLY("a replica does not apply writes that are a second old by its clock", runs(REGISTER, "kill", 30)) {
+    /** Applying depends on the wall clock. */
+    CLOCK_IN_APPLY(
+            "a replica skips writes that are more than a second old by its own clock", runs(REGISTER, "kill", 30)) {
         @Override
         public ServerParts server(String label) {
             return EntryRule.server(WrongApplying::withOwnClock);
@@ -132,23 +139,23 @@ public enum Sabotage {
     },
     /** Each replica in its own order. */
     HASH_ORDER(
-            "each replica applies the writes of an entry in another order",
+            "each replica applies the writes of an entry in a different order",
             runs(REGISTER, "none", 15).withKeys(10)) {
         @Override
         public ServerParts server(String label) {
             return ForwardingEngines.server(HashOrder::new);
         }
     },
-    /** Half of it. */
-    HALF_BATCH("a batch ends after its first half", runs(BATCH, "none", 10)) {
+    /** Batches are not atomic. */
+    HALF_BATCH("only the first half of a batch is applied", runs(BATCH, "none", 10)) {
         @Override
         public ServerParts server(String label) {
             return EntryRule.server(WrongApplying::halfBatches);
         }
     },
-    /** Each replica forgets when it thinks fit. */
+    /** Session expiry is not deterministic. */
     OWN_EXPIRY(
-            "each replica forgets idle sessions by its own clock",
+            "each replica expires idle sessions by its own clock",
             runs(COUNTER, "none", 20).withRate(40)) {
         @Override
         public ServerParts server(String label) {
@@ -156,21 +163,21 @@ public enum Sabotage {
         }
     },
     /** A client that counts twice. */
-    INCREMENT_AGAIN("a client sends an increment without an answer again as a new one", runs(COUNTER, "kill", 20)) {
+    INCREMENT_AGAIN("a client retries an unanswered increment as a new request", runs(COUNTER, "kill", 20)) {
         @Override
         public RingKvClient client(RingKvClient client) {
             return WrongRetries.asNew(client);
         }
     },
-    /** A client that is too sure. */
-    DOUBT_AS_REFUSAL("a client takes a write without an answer for refused", runs(SET, "kill", 20)) {
+    /** A client that reports an unknown outcome as a failure. */
+    DOUBT_AS_REFUSAL("a client reports an unanswered write as refused", runs(SET, "kill", 20)) {
         @Override
         public RingKvClient client(RingKvClient client) {
             return WrongRetries.asRefused(client);
         }
     },
     /** Late instructions change voters. */
-    NO_FENCE("a leader changes its voters by an instruction that was undone", moves("late")) {
+    NO_FENCE("a leader changes its voters on an instruction whose operation was undone", moves("late")) {
         @Override
         public ServerParts server(String label) {
             return WrongVoters.withoutFence();
@@ -183,7 +190,7 @@ public enum Sabotage {
             return WrongVoters.withTwoAtOnce();
         }
     },
-    /** A replica that forgot what it promised. */
+    /** A recreated replica forgets the terms that it has seen. */
     NO_TERM_FLOOR("a new replica obeys a leader of any term", moves("late")) {
         @Override
         public ServerParts server(String label) {
@@ -191,14 +198,14 @@ public enum Sabotage {
         }
     },
     /** A late instruction to delete. */
-    LATE_DELETION("a replica is deleted by an instruction that is older than the replica", moves("late")) {
+    LATE_DELETION("a replica is deleted on an instruction that is older than the replica", moves("late")) {
         @Override
         public ServerParts server(String label) {
             return WrongVoters.withLateDeletion();
         }
     },
-    /** A manager that lives in the past. */
-    OLD_SHARD_MAP("a replica is deleted because an old shard map does not have it", moves("move")) {
+    /** Deletion by an outdated shard map. */
+    OLD_SHARD_MAP("a replica is deleted because an outdated shard map does not list it", moves("move")) {
         @Override
         public ServerParts server(String label) {
             return WrongVoters.withOldShardMap(label);
@@ -242,12 +249,12 @@ public enum Sabotage {
                 .orElse(null);
     }
 
-    /** What is wrong, for people. */
+    /** A human-readable description of the bug. */
     public String description() {
         return description;
     }
 
-    /** The run that sees it. */
+    /** The run that detects it. */
     public StandardRun run() {
         return run;
     }
@@ -257,8 +264,8 @@ public enum Sabotage {
         return ServerParts.STANDARD;
     }
 
-    /** Whether its servers write through to their disks. If not, these have to be disks whose power can fail. */
-    public boolean writesThrough() {
+    /** Whether its servers fsync. If not, the run needs disks whose power can be cut. */
+    public boolean fsyncs() {
         return true;
     }
 

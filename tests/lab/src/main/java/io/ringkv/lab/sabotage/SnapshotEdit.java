@@ -25,7 +25,10 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot with other contents: whole, with right checksums, and wrong. Small ones only, since it is held in memory. */
+/**
+ * Rewrites a snapshot so that it is complete and has valid checksums, but wrong contents. Only for small snapshots,
+ * because it is held in memory.
+ */
 final class SnapshotEdit {
     /** Contents of a snapshot. */
     static final class Contents implements SnapshotVisitor {
@@ -96,7 +99,7 @@ final class SnapshotEdit {
                 try {
                     return written == null ? null : edit(written, written.path(), change);
                 } catch (IOException e) {
-                    throw new EngineFailedException("the snapshot cannot be written anew", e);
+                    throw new EngineFailedException("the snapshot cannot be rewritten", e);
                 }
             }
         };
@@ -161,7 +164,7 @@ final class SnapshotEdit {
             long bytes = new SnapshotWriter(contents, () -> false).write(new Records(changed.records), to);
             return new SnapshotFile(to, file.position(), bytes);
         } catch (StateDamagedException e) {
-            throw new IOException("the new contents were not counted right", e);
+            throw new IOException("the counters of the rewritten snapshot do not match its contents", e);
         }
     }
 

@@ -5,11 +5,11 @@ import io.ringkv.lab.workload.WorkloadKind;
 import java.util.List;
 
 /**
- * The run of the lab that sees a sabotage. Immutable.
+ * The default lab run that detects a sabotage. Immutable.
  *
  * @param workload what callers do
  * @param nemesis what is done to the cluster, as {@code lab run --nemesis} takes it
- * @param targets whom that may meet
+ * @param targets the roles that the faults may target
  * @param seconds how long
  * @param keys different keys
  * @param rate operations per second; 0 = as fast as answers come

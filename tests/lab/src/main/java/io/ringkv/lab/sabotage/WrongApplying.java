@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
-/** Wrong rules by which a replica applies operations. */
+/** Sabotages that apply the operations of the log incorrectly. */
 final class WrongApplying {
     private static final long LATE_MILLIS = 1_000;
     private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);

@@ -19,13 +19,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Reads that see too little. */
+/** Sabotages that return stale or incomplete reads. */
 final class WrongReads {
     private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private WrongReads() {}
 
-    /** Whoever is asked answers from what it has. */
+    /** Any replica serves reads from its local state. */
     static ServerParts withoutBarrier() {
         return behind(real -> new BarrierAround(real) {
             @Override

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Clients that draw the wrong conclusion when an attempt has no answer. */
+/** Sabotaged clients that mishandle an attempt that got no reply. */
 final class WrongRetries {
     /** An attempt takes longer when a server is killed, and sometimes when a connection is cut. */
     private static final Duration ATTEMPT = Duration.ofMillis(25);

@@ -21,8 +21,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Servers that leave out one of the rules by which replicas come and go. The rules themselves have no switch: an instruction is
- * made to look as the rule wants it, which comes to the same.
+ * Sabotaged servers that skip one of the rules for adding and removing replicas. The rules have no switch, so the
+ * instruction is rewritten to pass the rule, which has the same effect.
  */
 final class WrongVoters {
     private WrongVoters() {}
@@ -58,9 +58,9 @@ final class WrongVoters {
         return around(Swapping::new);
     }
 
-    /** The first shard map that a server has heard goes on saying what that server may hold. */
+    /** A server deletes the replicas that the first shard map it received does not assign to it. */
     static ServerParts withOldShardMap(String label) {
-        return around((host, maps) -> new Tidying(host, maps, label));
+        return around((host, maps) -> new DeletingByOldMap(host, maps, label));
     }
 
     private static ServerParts rewriting(BiFunction<Instruction, ReplicaReport, Instruction> rewrite) {
@@ -128,12 +128,12 @@ final class WrongVoters {
         }
     }
 
-    private static final class Tidying extends ForwardingHost {
+    private static final class DeletingByOldMap extends ForwardingHost {
         private final Supplier<Optional<ShardMap>> maps;
         private final String label;
         private @Nullable ShardMap first;
 
-        Tidying(ReplicaHost real, Supplier<Optional<ShardMap>> maps, String label) {
+        DeletingByOldMap(ReplicaHost real, Supplier<Optional<ShardMap>> maps, String label) {
             super(real);
             this.label = label;
             this.maps = maps;

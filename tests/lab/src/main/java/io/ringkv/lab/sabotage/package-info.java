@@ -1,5 +1,5 @@
 /**
- * Builds of RingKV in which one thing is wrong, to prove that the lab sees it. Everything here is put around the parts of a
- * server or a client from outside; neither has a switch for it.
+ * Variants of RingKV with one deliberate bug each, to prove that the lab detects them. They wrap the parts of a server
+ * or a client from outside; the product has no switch for any of them.
  */
 package io.ringkv.lab.sabotage;

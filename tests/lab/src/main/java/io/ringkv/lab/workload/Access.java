@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * How one caller reaches the store. Used by one thread; the clients are shared.
+ * The clients and options through which one caller reaches the store. Used by one thread; the clients are shared.
  *
  * @param client its own client
- * @param reader a client that only reads; it hears last of all who leads a shard, because no write tells it
+ * @param reader a client that only reads; it is the last to learn of a new leader, because no write tells it
  * @param all the clients of all callers, and the one that only reads
  * @param timeout within which each operation must have its outcome
  * @param endpoints where the store is, for those who do not use a client

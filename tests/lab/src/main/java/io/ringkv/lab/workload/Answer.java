@@ -4,7 +4,7 @@ import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Operation;
 
 /**
- * What the store answered.
+ * The store's reply to one operation.
  *
  * @param output what was returned
  * @param refusal empty, or how a condition was refused: {@link Operation#REFUSED} or {@link Operation#REFUSED_UNSEEN}

@@ -15,7 +15,10 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** Groups of keys on one shard that are always written together, with one value for all. A torn read shows half a batch. */
+/**
+ * A workload that writes groups of keys on one shard together, with the same value. A read that finds different values
+ * has seen half a batch.
+ */
 public final class BatchWorkload implements Workload {
     private static final int MEMBERS = 4;
 
@@ -35,7 +38,7 @@ public final class BatchWorkload implements Workload {
 
     @Override
     public Operator operator(int number, SplittableRandom random) {
-        OwnValues values = new OwnValues(number, callers);
+        UniqueValues values = new UniqueValues(number, callers);
         Map<String, Datum> seen = new HashMap<>();
         return () -> {
             String group = groups.any(random);

@@ -5,12 +5,12 @@ import io.ringkv.testing.lab.history.Function;
 import java.util.Objects;
 
 /**
- * An operation that is about to be done.
+ * An operation that is about to be performed.
  *
- * @param function what
- * @param key what to
- * @param input with what
- * @param action how
+ * @param function the kind of operation
+ * @param key the key that it acts on
+ * @param input the input
+ * @param action performs it
  */
 public record Call(Function function, String key, Datum input, Action action) {
     /** Not null. */

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code ringkv} command that has run in a process of its own, of the same software as this one.
+ * The result of a {@code ringkv} command that ran in a separate process of this build.
  *
  * @param exitCode of the process
  * @param out what it has written to standard output
@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 record CommandProcess(int exitCode, String out, String err) {
     private static final String MAIN = "io.ringkv.cli.Main";
-    /** For people, and within a document. */
+    /** Matches an error code in text output and in JSON output. */
     private static final Pattern FAILURE =
             Pattern.compile("(?:^|\"code\":\")([A-Z][A-Z_]+)(?:: |\")", Pattern.MULTILINE);
 
     private static final int MOST_SHOWN = 2_000;
-    /** With a greater exit code a process has not ended by itself: by Ctrl-C, or for want of memory. */
+    /** A higher exit code means that a signal ended the process, such as Ctrl-C or the OOM killer. */
     private static final int SIGNALLED = 128;
 
     /** A process takes long to start where others get no time. */
@@ -80,7 +80,7 @@ record CommandProcess(int exitCode, String out, String err) {
                 return process.exitValue();
             }
             throw new ContradictionException(
-                    "a command has a time limit, and did not end within " + longest.toSeconds() + " s");
+                    "a command ignored its timeout and did not exit within " + longest.toSeconds() + " s");
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted", e);
@@ -117,7 +117,7 @@ record CommandProcess(int exitCode, String out, String err) {
     /** Of its exit code and what it has printed. */
     ContradictionException contradiction() {
         String said = (out + " " + err).strip();
-        return new ContradictionException("exit code " + exitCode + " does not fit what the command printed: "
+        return new ContradictionException("exit code " + exitCode + " does not match what the command printed: "
                 + (said.isEmpty() ? "nothing" : said.substring(0, Math.min(MOST_SHOWN, said.length()))));
     }
 

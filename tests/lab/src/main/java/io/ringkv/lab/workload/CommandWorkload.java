@@ -12,8 +12,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Registers, and some callers who use the command line: for each operation a process of its own. What it prints must fit into
- * the one order of all operations, and its exit code must tell what has become of it.
+ * A register workload in which some callers use the command line, with one process per operation. The output must be
+ * linearizable with all other operations, and the exit code must match the outcome.
  */
 public final class CommandWorkload implements Workload {
     /** One of so many callers: processes take a hundred times longer than calls. */
@@ -26,7 +26,7 @@ public final class CommandWorkload implements Workload {
     private final KeySpace space;
     private final FreshNames keys;
     private final int callers;
-    /** For each typist a register that nobody else changes: others would have done so long before the next command compares. */
+    /** A private register for each command-line caller; a shared one would change long before its next cas runs. */
     private final List<FreshNames> own;
 
     /**
@@ -39,14 +39,14 @@ public final class CommandWorkload implements Workload {
         this.registers = new RegisterWorkload(space, this.keys, callers, false);
         this.callers = callers;
         this.own = IntStream.rangeClosed(0, callers / ONE_OF)
-                .mapToObj(typist -> new FreshNames(List.of("t" + typist)))
+                .mapToObj(caller -> new FreshNames(List.of("t" + caller)))
                 .toList();
     }
 
     @Override
     public Operator operator(int number, SplittableRandom random) {
         return number % ONE_OF == 0
-                ? new Typist(new OwnValues(number, callers), own.get(number / ONE_OF), random)::next
+                ? new CommandCaller(new UniqueValues(number, callers), own.get(number / ONE_OF), random)::next
                 : registers.operator(number, random);
     }
 
@@ -56,14 +56,14 @@ public final class CommandWorkload implements Workload {
         return Stream.concat(registers.lastCalls().stream(), typed).toList();
     }
 
-    /** One caller who types commands; remembers what was there last, to have something to compare with. */
-    private final class Typist {
-        private final OwnValues values;
+    /** A caller that uses the command line. It remembers the last value seen, as the expected value of a cas. */
+    private final class CommandCaller {
+        private final UniqueValues values;
         private final FreshNames own;
         private final SplittableRandom random;
         private final Map<String, Datum> seen = new HashMap<>();
 
-        Typist(OwnValues values, FreshNames own, SplittableRandom random) {
+        CommandCaller(UniqueValues values, FreshNames own, SplittableRandom random) {
             this.values = values;
             this.own = own;
             this.random = random;

@@ -1,13 +1,13 @@
 package io.ringkv.lab.workload;
 
 /**
- * The store said two things of one operation that cannot both be true, such as an exit code and an error. Nobody knows what
- * has become of the operation, and a promise is broken.
+ * Thrown when the store's reply to an operation contradicts itself, for example an exit code that does not match the
+ * error. The outcome of the operation is unknown, and the reply is a violation.
  */
 public final class ContradictionException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** @param message what was said, for people */
+    /** @param message a human-readable description of the reply */
     public ContradictionException(String message) {
         super(message);
     }

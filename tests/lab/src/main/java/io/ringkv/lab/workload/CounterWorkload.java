@@ -7,7 +7,7 @@ import io.ringkv.testing.lab.history.Function;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Counters that are incremented by one, and sometimes read. */
+/** A workload that increments counters by one and occasionally reads them. */
 public final class CounterWorkload implements Workload {
     private final KeySpace space;
     private final FreshNames keys;

@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Names of registers, counters, groups or entries, each of which is given up for a fresh one after a change of unknown outcome. Such a
- * change may take effect at any later time, so that it explains what is lost later, too: on a name that is used for long after
- * it, hardly anything can be proved. Safe for use by any thread.
+ * Supplies the names of registers, counters, groups or entries, and retires a name after a write of unknown outcome.
+ * Such a write may take effect at any later time and could explain away a later loss, so little can be proved about a
+ * name that stays in use. Safe for use by any thread.
  */
 final class FreshNames {
     private final List<String> first;
@@ -40,7 +40,7 @@ final class FreshNames {
         return all;
     }
 
-    /** The same call; if its outcome is unknown, nobody begins anything on its key any more. */
+    /** Wraps a call so that its key is retired if the outcome is unknown. */
     Call watched(Call call) {
         return watched(call.key(), call);
     }

@@ -15,7 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Where the keys of one run lie. All begin with the name of the run, so that every run finds them absent. Immutable.
+ * Maps the names of one run to keys of the store. All keys begin with the name of the run, so that every run finds them
+ * absent. Immutable.
  *
  * @param run name of the run
  */

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Several workloads at the same time: every caller takes part in all. */
+/** A workload that mixes several others; every caller takes part in all of them. */
 public final class MixedWorkload implements Workload {
     private final List<Workload> parts;
     private final List<Integer> shares;

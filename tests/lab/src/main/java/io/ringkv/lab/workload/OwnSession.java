@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Keeps the terminal's Ctrl-C away from programs that the lab starts: it is for the lab alone. Threading: stateless. */
+/**
+ * Starts child processes in their own session, so that the terminal's Ctrl-C reaches only the lab. Threading:
+ * stateless.
+ */
 public final class OwnSession {
     private static final List<String> PROGRAM = Stream.of("/usr/bin/setsid", "/bin/setsid")
             .filter(program -> Files.isExecutable(Path.of(program)))
@@ -15,7 +18,7 @@ public final class OwnSession {
 
     private OwnSession() {}
 
-    /** Begin of a command line that gives the program a session of its own, where that is possible; to be added to. */
+    /** Returns a mutable command line prefix that runs a program in its own session, where that is possible. */
     public static List<String> command() {
         return new ArrayList<>(PROGRAM);
     }

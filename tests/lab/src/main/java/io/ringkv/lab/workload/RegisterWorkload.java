@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers under read, write, cas, delete and increment. Reads go to leaders, by the caller's own client or by one that
- * never writes, or with the session token of all callers to any replica.
+ * A workload of read, write, cas, delete and increment on registers. Reads go to leaders, by the caller's own client or
+ * by one that never writes, or with the session token of all callers to any replica.
  */
 public final class RegisterWorkload implements Workload {
     private final KeySpace space;
@@ -44,7 +44,7 @@ public final class RegisterWorkload implements Workload {
 
     @Override
     public Operator operator(int number, SplittableRandom random) {
-        return new Caller(new OwnValues(number, callers), random)::next;
+        return new Caller(new UniqueValues(number, callers), random)::next;
     }
 
     @Override
@@ -54,13 +54,13 @@ public final class RegisterWorkload implements Workload {
 
     /** One caller; remembers what it saw last, to have something to compare with. */
     private final class Caller {
-        private final OwnValues values;
+        private final UniqueValues values;
         private final SplittableRandom random;
         private final Map<String, Datum> seen = new HashMap<>();
-        /** Revisions of own values that were seen last: nobody else writes them, so value and revision say the same. */
+        /** Revisions of this caller's last values. The values are unique, so value and revision are equivalent. */
         private final Map<String, Long> revisions = new HashMap<>();
 
-        Caller(OwnValues values, SplittableRandom random) {
+        Caller(UniqueValues values, SplittableRandom random) {
             this.values = values;
             this.random = random;
         }

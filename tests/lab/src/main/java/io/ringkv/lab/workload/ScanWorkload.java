@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** Entries over all shards, of which half come and go while scans walk over them in small pages. */
+/** A workload that scans all shards in small pages while half of the entries are inserted and removed. */
 public final class ScanWorkload implements Workload {
     private static final String ENTRIES = "scan";
     private static final int LASTING = 100;

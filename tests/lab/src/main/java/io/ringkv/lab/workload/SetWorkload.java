@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A set of unique elements, each a key of its own, read as a whole in the end. Sees loss cheaply. */
+/**
+ * A workload that adds unique elements to a set, one key each, and reads them all at the end. Detects lost writes
+ * cheaply.
+ */
 public final class SetWorkload implements Workload {
     private static final String SET = "set";
 

@@ -1,7 +1,10 @@
 package io.ringkv.lab.workload;
 
-/** Values that nobody else writes in this run: whole numbers, far apart, so that sums with small numbers stay unique. */
-final class OwnValues {
+/**
+ * Generates values that are unique to one caller in this run. They are integers spaced far apart, so that they stay
+ * unique after small increments.
+ */
+final class UniqueValues {
     /** Distance between two values: increments add up to less. */
     static final long STEP = 1_000_000;
 
@@ -13,7 +16,7 @@ final class OwnValues {
      * @param number of the caller, from 0
      * @param callers how many there are at most
      */
-    OwnValues(int number, int callers) {
+    UniqueValues(int number, int callers) {
         this.number = number;
         this.callers = callers;
     }

@@ -3,7 +3,7 @@ package io.ringkv.lab.workload;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** What is done in a run. One object per run; safe for use by any thread after its making. */
+/** Defines the operations of a run. One object per run; safe for use by any thread. */
 public interface Workload {
     /** Operations that must have happened before the run begins. */
     default List<Call> firstCalls() {

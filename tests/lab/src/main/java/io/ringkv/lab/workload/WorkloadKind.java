@@ -4,31 +4,32 @@ import io.ringkv.common.shardmap.ShardMap;
 import java.util.List;
 import java.util.Locale;
 
-/** The workloads that can be asked for by name. */
+/** The workloads that {@code --workload} accepts. */
 public enum WorkloadKind {
     /** Registers. */
-    REGISTER("read, write, cas, delete, increment; reads from leaders, and with session token from any replica") {
+    REGISTER("read, write, cas, delete, increment; reads go to leaders, or with a session token to any replica") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new RegisterWorkload(space, keys, callers);
         }
     },
     /** Registers under the command line. */
-    COMMANDS("as register, with a quarter of the callers on the command line: sees exit codes and output that lie") {
+    COMMANDS("like register, with a quarter of the callers using the command line: detects wrong exit "
+            + "codes and output") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new CommandWorkload(space, keys, callers);
         }
     },
     /** A set. */
-    SET("unique additions, read as a whole in the end: sees loss") {
+    SET("unique additions, all read at the end: detects lost writes") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new SetWorkload(space);
         }
     },
     /** Counters. */
-    COUNTER("increments, read as a whole in the end: sees loss and double application") {
+    COUNTER("increments, read at the end: detects lost and duplicated writes") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new CounterWorkload(space, keys);
@@ -40,21 +41,21 @@ public enum WorkloadKind {
         }
     },
     /** Batches. */
-    BATCH("several keys of one shard written together, read together: sees half a batch") {
+    BATCH("several keys of one shard, written together and read together: detects partly applied batches") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new BatchWorkload(space, groups, callers);
         }
     },
     /** Scans. */
-    SCAN("scans while entries come and go: sees a missed or invented key") {
+    SCAN("scans during inserts and deletes: detects missing and phantom keys") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new ScanWorkload(space);
         }
     },
     /** All of them. */
-    MIXED("all of them at the same time") {
+    MIXED("all workloads except commands at the same time") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             List<String> counters =
@@ -81,7 +82,7 @@ public enum WorkloadKind {
         this.description = description;
     }
 
-    /** What it does, for people. */
+    /** A human-readable description. */
     public String description() {
         return description;
     }

@@ -1,2 +1,2 @@
-/** What clients do in a run: streams of operations whose answers can be judged. */
+/** The workloads of the lab: streams of operations whose results can be checked. */
 package io.ringkv.lab.workload;

@@ -23,14 +23,14 @@ final class ClusterRecordTest {
 
         ClusterRecord record = ClusterRecord.begin(cluster);
         Files.writeString(first, "meanwhile\n", StandardOpenOption.APPEND);
-        Files.writeString(second, "anew\n");
+        Files.writeString(second, "rotated\n");
         log(cluster, "s3", "joined\n");
         record.keep(directory.resolve("run").resolve("logs"));
 
         Path logs = directory.resolve("run").resolve("logs");
         assertThat(logs.resolve("cluster.env")).hasContent("SERVERS=3\n");
         assertThat(logs.resolve("s1.log")).hasContent("meanwhile\n");
-        assertThat(logs.resolve("s2.log")).hasContent("anew\n");
+        assertThat(logs.resolve("s2.log")).hasContent("rotated\n");
         assertThat(logs.resolve("s3.log")).hasContent("joined\n");
     }
 

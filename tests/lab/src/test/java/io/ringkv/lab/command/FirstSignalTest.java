@@ -15,7 +15,7 @@ import org.junit.jupiter.api.condition.OS;
 @EnabledOnOs(OS.LINUX)
 final class FirstSignalTest {
     private static final String NAME = "URG";
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final AtomicInteger taken = new AtomicInteger();
     private final AtomicInteger left = new AtomicInteger();
@@ -36,7 +36,7 @@ final class FirstSignalTest {
         }
     }
 
-    /** The fear: who presses Ctrl-C again and again cannot stop it. */
+    /** A user who presses Ctrl-C repeatedly must be able to stop the lab. */
     @Test
     void takesTheFirstAndLeavesTheNextToWhoTookThemBefore() {
         try (FirstSignal signal = new FirstSignal(NAME)) {
@@ -44,8 +44,8 @@ final class FirstSignalTest {
             assertThat(signal.came()).isFalse();
 
             raise();
-            EmbeddedCluster.await(PATIENCE, () -> taken.get() > 0, () -> "the first is not taken");
-            EmbeddedCluster.await(PATIENCE, this::isLeftToOthers, () -> "the next are taken, too");
+            EmbeddedCluster.await(TIMEOUT, () -> taken.get() > 0, () -> "the first is not taken");
+            EmbeddedCluster.await(TIMEOUT, this::isLeftToOthers, () -> "the next are taken, too");
 
             assertThat(signal.came()).isTrue();
             assertThat(taken).hasValue(1);
@@ -61,12 +61,12 @@ final class FirstSignalTest {
     void takesNoneBeforeItIsToldToAndAfterTheEnd() {
         try (FirstSignal signal = new FirstSignal(NAME)) {
             raise();
-            EmbeddedCluster.await(PATIENCE, () -> left.get() == 1, () -> "taken too early");
+            EmbeddedCluster.await(TIMEOUT, () -> left.get() == 1, () -> "taken too early");
             signal.take(taken::incrementAndGet);
         }
 
         raise();
-        EmbeddedCluster.await(PATIENCE, () -> left.get() == 2, () -> "taken too late");
+        EmbeddedCluster.await(TIMEOUT, () -> left.get() == 2, () -> "taken too late");
         assertThat(taken).hasValue(0);
     }
 }

@@ -34,7 +34,7 @@ final class FaultScheduleTest {
     }
 
     @Test
-    void meetsEveryKindAndEveryTargetInTheLongRun() {
+    void coversEveryKindAndEveryTargetInALongRun() {
         Set<FaultKind> kinds = new HashSet<>();
         Set<Target> targets = new HashSet<>();
         for (Fault fault : FaultSchedule.plan(ALL, 1, 600 * MINUTE)) {
@@ -45,7 +45,7 @@ final class FaultScheduleTest {
         assertThat(targets).containsExactlyInAnyOrder(Target.values());
     }
 
-    /** The fear: a short run calls itself one of all partitions, and has made the same two again and again. */
+    /** A short run must cover all partition shapes instead of repeating the same two. */
     @Test
     void doesWhatCanBeDoneInSeveralWaysInAllOfThemBeforeAnyComesAgain() {
         for (FaultKind kind : FaultKind.values()) {
@@ -72,7 +72,7 @@ final class FaultScheduleTest {
     }
 
     @Test
-    void meetsOnlyWhomItMay() {
+    void targetsOnlyTheAllowedRoles() {
         List<Fault> faults = FaultSchedule.plan(ALL, Set.of(Target.MANAGER_MAJORITY), 1, 10 * MINUTE, 0);
 
         assertThat(faults).isNotEmpty().allSatisfy(fault -> {

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** What was done to a cluster is undone, whatever fails; with a stand-in for {@code scripts/cluster}. */
 @EnabledOnOs(OS.LINUX)
 final class NemesisTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    /** Takes down what it is asked for; fails as long as a file of that name lies there, or once if that says so. */
+    /** Records its calls. A command fails while the file "fail COMMAND" exists, or once if that file says so. */
     private static final String SCRIPT = """
             #!/bin/sh
             cd "$(dirname "$0")"
@@ -53,7 +53,7 @@ final class NemesisTest {
     void haveAScript() throws IOException {
         Path script = Files.writeString(directory.resolve("cluster"), SCRIPT);
         assertThat(script.toFile().setExecutable(true)).isTrue();
-        cluster = new ProcessCluster(script, directory, directory.resolve("talk"), Map.of());
+        cluster = new ProcessCluster(script, directory, directory.resolve("output"), Map.of());
     }
 
     /** One fault after the other, each on the next server. */
@@ -90,10 +90,10 @@ final class NemesisTest {
     }
 
     private void awaitCall(String words) {
-        EmbeddedCluster.await(PATIENCE, () -> calls().contains(words), () -> words + " does not come: " + calls());
+        EmbeddedCluster.await(TIMEOUT, () -> calls().contains(words), () -> words + " does not come: " + calls());
     }
 
-    /** The fear: one command fails in the first minute, and the rest of the night no fault is made. */
+    /** One failed command must not stop fault injection for the rest of a long run. */
     @Test
     void undoesAFaultThatFailedAndGoesOnWithTheNext() throws IOException {
         fail("kill s1", "always");
@@ -103,7 +103,7 @@ final class NemesisTest {
         nemesis.heal();
 
         assertThat(calls()).containsExactly("kill s1", "start s1", "kill s2", "start s2");
-        assertThat(nemesis.troubles()).singleElement().asString().startsWith("kill s1 could not be made");
+        assertThat(nemesis.problems()).singleElement().asString().startsWith("kill s1 could not be injected");
         assertThat(nemesis.isStuck()).isFalse();
     }
 
@@ -116,41 +116,41 @@ final class NemesisTest {
         nemesis.heal();
 
         assertThat(calls()).containsExactly("pause s1", "resume s1", "resume s1", "kill s2", "start s2");
-        assertThat(nemesis.troubles()).isEmpty();
+        assertThat(nemesis.problems()).isEmpty();
     }
 
-    /** The fear: the thread that makes faults has given up, the process ends, and somebody's cluster stays broken. */
+    /** If the nemesis thread has given up, the user's cluster must not stay broken when the process exits. */
     @Test
     void undoesAtTheEndWhatCouldNotBeUndoneBefore() throws IOException {
         fail("start s1", "always");
 
         Nemesis nemesis = nemesis(FaultKind.KILL, FaultKind.KILL);
-        EmbeddedCluster.await(PATIENCE, nemesis::isStuck, () -> "not stuck: " + calls());
+        EmbeddedCluster.await(TIMEOUT, nemesis::isStuck, () -> "not stuck: " + calls());
         Files.delete(directory.resolve("fail start s1"));
         int before = calls().size();
-        nemesis.breakOff();
+        nemesis.abort();
 
         assertThat(calls()).hasSize(before + 1).doesNotContain("kill s2").endsWith("start s1");
         assertThat(nemesis.isStuck()).isFalse();
-        assertThat(nemesis.troubles()).singleElement().asString().startsWith("kill s1 could not be undone");
+        assertThat(nemesis.problems()).singleElement().asString().startsWith("kill s1 could not be undone");
     }
 
     @Test
     void cutsOffOneAfterTheOtherAndLetsEachComeBack() {
         Nemesis nemesis = nemesis(List.of(new Fault(FaultKind.PARTITION, "swizzle", Target.SERVER, 0, 0, 1)));
-        awaitCall("mend");
+        awaitCall("heal");
         nemesis.heal();
 
         List<String> calls = calls();
-        assertThat(calls).hasSize(5).endsWith("mend");
+        assertThat(calls).hasSize(5).endsWith("heal");
         assertThat(calls.get(0)).startsWith("cut ").contains(" s1:s2", " s2:s1", " s1:m1", " m1:s1");
         assertThat(calls.subList(2, 4))
                 .containsExactlyInAnyOrder(
-                        calls.get(0).replace("cut", "mend"), calls.get(1).replace("cut", "mend"));
-        assertThat(nemesis.troubles()).isEmpty();
+                        calls.get(0).replace("cut", "heal"), calls.get(1).replace("cut", "heal"));
+        assertThat(nemesis.problems()).isEmpty();
     }
 
-    /** The fear: who ends a run early waits for the end of a fault that was planned for long. */
+    /** Ending a run early must not wait for the planned end of a long fault. */
     @Test
     void undoesWhatIsUnderWayWhenTheLoadIsOver() {
         Nemesis nemesis = nemesis(List.of(new Fault(FaultKind.KILL, "", Target.SERVER, 0, 0, 3_600_000)));
@@ -163,7 +163,7 @@ final class NemesisTest {
         assertThat(calls()).containsExactly("kill s1", "start s1");
     }
 
-    /** The fear: it is taken for running, and ends later, when nobody starts it any more. */
+    /** Otherwise it would count as running, and exit later without being restarted. */
     @Test
     void killsWhatDidNotStopInTimeBeforeItStartsItAgain() throws IOException {
         fail("stop s1", "always");
@@ -175,7 +175,7 @@ final class NemesisTest {
         assertThat(calls()).containsExactly("stop s1", "kill s1", "start s1");
     }
 
-    /** The fear: a run in which nothing was done to the cluster passes for one in which it stood everything. */
+    /** A run without any fault must not pass for one that withstood them all. */
     @Test
     void saysWhenNoFaultCouldBeMade() throws InterruptedException {
         Supplier<ClusterStatus> whole = store.status;
@@ -188,15 +188,15 @@ final class NemesisTest {
         asked.await();
 
         nemesis.end();
-        EmbeddedCluster.await(PATIENCE, () -> !nemesis.troubles().isEmpty(), () -> "nothing is said");
+        EmbeddedCluster.await(TIMEOUT, () -> !nemesis.problems().isEmpty(), () -> "nothing is said");
         store.status = whole;
         nemesis.heal();
 
         assertThat(calls()).isEmpty();
-        assertThat(nemesis.troubles()).singleElement().asString().startsWith("no fault was made: wipe");
+        assertThat(nemesis.problems()).singleElement().asString().startsWith("no fault was injected: wipe");
     }
 
-    /** The fear: with a standby there are more managers than the group has members, and no data is ever destroyed. */
+    /** A standby must not count as a missing group member, or destructive faults would never be injected. */
     @Test
     void countsStandbysAmongNoGroup() {
         store.status = () -> FakeStore.replicas(1, "a", "a", "a").toBuilder()
@@ -207,14 +207,15 @@ final class NemesisTest {
         Nemesis nemesis = nemesis(FaultKind.WIPE);
 
         awaitCall("wipe s1");
-        EmbeddedCluster.await(PATIENCE, nemesis::isStuck, () -> "nobody removes servers here, so it cannot be undone");
+        EmbeddedCluster.await(
+                TIMEOUT, nemesis::isStuck, () -> "the fake store removes no servers, so the fault cannot be undone");
     }
 
     /** Each is the neighbour of both others, so that there is nothing to cut. */
     @Test
     void makesNoRingOfThreeServers() {
         Nemesis nemesis = nemesis(List.of(new Fault(FaultKind.PARTITION, "ring", Target.SERVER, 0, 0, 1)));
-        awaitCall("mend");
+        awaitCall("heal");
         nemesis.heal();
 
         assertThat(calls().get(0)).startsWith("cut ").contains(" s1:s2", " s2:s1");
@@ -229,7 +230,7 @@ final class NemesisTest {
         awaitCall("start s1 s2 s3");
     }
 
-    /** The fear: Ctrl-C ends the script half way, and what it has begun is not known to anybody. */
+    /** Ctrl-C must not interrupt the script halfway and leave the cluster in an unknown state. */
     @Test
     void scriptsHaveASessionOfTheirOwn() throws Exception {
         cluster.command(List.of("kill", "s1"));

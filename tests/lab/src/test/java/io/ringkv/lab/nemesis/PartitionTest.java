@@ -75,7 +75,7 @@ final class PartitionTest {
     }
 
     @Test
-    void theDeafHearNobodyAndTheMuteAreHeardByNobody() {
+    void deafAndMuteCutOneDirectionOfEveryLink() {
         eachCluster((servers, chosen, seed) -> {
             int others = servers.size() + MANAGERS.size() - 1;
             assertThat(cut(Partition.DEAF, servers, chosen, seed))

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is left in the end breaks a promise, and nothing of it can be spared. */
+/** The shrunk schedule still causes the violation, and is minimal. */
 final class ScheduleShrinkerTest {
     private static final long TIME = 120_000;
     private static final long NEVER = -1;
@@ -18,7 +18,7 @@ final class ScheduleShrinkerTest {
 
     private int trials;
 
-    /** Searches as the lab does; the store answers when it broke its promise, or NEVER. */
+    /** Searches as the lab does; the store answers with the time of the violation, or NEVER. */
     private Trial shrink(List<Fault> faults, int tries, ToLongFunction<Trial> store) {
         Trial all = new Trial(faults, TIME);
         ScheduleShrinker shrinker = new ScheduleShrinker(all, store.applyAsLong(all), tries);

@@ -19,16 +19,18 @@ import org.junit.jupiter.api.io.TempDir;
 /** With a stand-in for the script of the cluster. */
 @EnabledOnOs(OS.LINUX)
 final class WipeTest {
-    /** Nobody asks it. */
+    /** Never used. */
     @AutoClose
     private final RingKvClient observer = RingKvClient.connect(ClientOptions.of("127.0.0.1:1"));
 
-    /** The fear: a server that has forgotten its votes is taken for its former self, and the run is ok by luck. */
+    /** If a server that has forgotten its votes is accepted under its old identity, the run must not pass by luck. */
     @Test
-    void failsIfTheServerIsLetIn(@TempDir Path directory) throws IOException {
+    void failsIfTheServerIsAdmitted(@TempDir Path directory) throws IOException {
         Wipe wipe = wipe(directory, "true");
 
-        assertThatIOException().isThrownBy(wipe::inflict).withMessageContaining("s1 has lost its data and was let in");
+        assertThatIOException()
+                .isThrownBy(wipe::inflict)
+                .withMessageContaining("s1 has lost its data and was admitted");
     }
 
     @Test
@@ -41,7 +43,7 @@ final class WipeTest {
     private Wipe wipe(Path directory, String commands) throws IOException {
         Path script = Files.writeString(directory.resolve("cluster"), "#!/bin/sh\n" + commands + "\n");
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
-        ProcessCluster cluster = new ProcessCluster(script, directory, directory.resolve("talk"), Map.of());
+        ProcessCluster cluster = new ProcessCluster(script, directory, directory.resolve("output"), Map.of());
         return new Wipe(cluster, new Rejoin(cluster, new Members(observer, MemberIds.first(3, 1)), () -> false), "s1");
     }
 }

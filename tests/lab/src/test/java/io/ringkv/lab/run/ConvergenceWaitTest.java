@@ -21,7 +21,7 @@ final class ConvergenceWaitTest {
     private final RingKvClient client = store.client();
     private long nowMillis;
 
-    private final ConvergenceWait agreeing = new ConvergenceWait(
+    private final ConvergenceWait convergence = new ConvergenceWait(
             client,
             new ConvergenceWait.Clock() {
                 @Override
@@ -38,7 +38,7 @@ final class ConvergenceWaitTest {
             new KeySpace("run"),
             Duration.ofSeconds(90));
 
-    /** One answer after the other, the last one for ever. */
+    /** Returns the statuses in order, and repeats the last one. */
     private void answers(long eachMillis, ClusterStatus... all) {
         Deque<ClusterStatus> left = new ArrayDeque<>(List.of(all));
         store.status = () -> {
@@ -47,19 +47,19 @@ final class ConvergenceWaitTest {
         };
     }
 
-    /** The fear: the first answer takes long, is of a time before the last writes, and proves all replicas equal. */
+    /** A slow first status may predate the last writes, so it must not prove that the replicas are equal. */
     @Test
     void aSlowFirstAnswerProvesNothing() throws InterruptedException {
         answers(1_300, FakeStore.replicas(5, "a", "a", "a"), FakeStore.replicas(7, "b", "b", "c"));
 
-        assertThat(agreeing.await(0).verdict()).isEqualTo(Verdict.VIOLATED);
+        assertThat(convergence.await(0).verdict()).isEqualTo(Verdict.VIOLATED);
     }
 
     @Test
     void agreesAfterTheLastWrites() throws InterruptedException {
         answers(10, FakeStore.replicas(7, "b", "b", "b"));
 
-        assertThat(agreeing.await(0).verdict()).isEqualTo(Verdict.OK);
+        assertThat(convergence.await(0).verdict()).isEqualTo(Verdict.OK);
         assertThat(nowMillis).isBetween(1_200L, 1_500L);
     }
 
@@ -72,7 +72,7 @@ final class ConvergenceWaitTest {
                         .setComplete(false)
                         .build());
 
-        assertThat(agreeing.await(0).verdict()).isEqualTo(Verdict.UNKNOWN);
+        assertThat(convergence.await(0).verdict()).isEqualTo(Verdict.UNKNOWN);
         assertThat(nowMillis).isGreaterThan(90_000);
     }
 
@@ -80,7 +80,7 @@ final class ConvergenceWaitTest {
     void triesTheLastWritesAgain() throws InterruptedException {
         store.refusedWrites = 100;
 
-        assertThat(agreeing.writeToAllShards(client.blocking().shardMap())).isEmpty();
+        assertThat(convergence.writeToAllShards(client.blocking().shardMap())).isEmpty();
         assertThat(store.refusedWrites).isZero();
     }
 
@@ -88,7 +88,7 @@ final class ConvergenceWaitTest {
     void saysWhereNothingIsWrittenAnyMore() throws InterruptedException {
         store.refusedWrites = Integer.MAX_VALUE;
 
-        assertThat(agreeing.writeToAllShards(client.blocking().shardMap()))
-                .startsWith("1 of 1 shards for 90 s, last: UNAVAILABLE");
+        assertThat(convergence.writeToAllShards(client.blocking().shardMap()))
+                .startsWith("1 of 1 shards for 90 s, last error: UNAVAILABLE");
     }
 }

@@ -17,7 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** A failover lasts as long as somebody tries in vain to write, on the shards that the fault has met only. */
+/** A failover lasts as long as writes are attempted without success, on the affected shards only. */
 final class FailoverTest {
     private static final long MILLI = 1_000_000;
     private static final long SECOND = 1_000 * MILLI;
@@ -65,7 +65,7 @@ final class FailoverTest {
         assertThat(pause.unended()).isEqualTo(1);
     }
 
-    /** The fear: when the server returns, nobody can write for longer than the failover took. */
+    /** The server's return may block writes for longer than the failover did; that must not count. */
     @Test
     void countsNoLaterGaps() {
         write(1, SECOND, 200 * MILLI);
@@ -81,11 +81,11 @@ final class FailoverTest {
     }
 
     /**
-     * The fear: all callers soon wait at a shard without leader. Nobody writes to the others, and that counts as if nobody could; or,
-     * of those that lost their leader too, as if that had cost nothing.
+     * All callers soon block on one shard without a leader. The other shards get no writes, which must count neither as
+     * an outage nor, if they lost their leader too, as a free failover.
      */
     @Test
-    void countsNoShardThatNobodyTriedToChange() {
+    void ignoresShardsWithoutWriteAttempts() {
         for (long at = 0; at < 3 * SECOND; at += 10 * MILLI) {
             if (at <= SECOND || at >= 2 * SECOND) {
                 write(1, at, at == SECOND ? SECOND : MILLI);
@@ -119,7 +119,7 @@ final class FailoverTest {
         assertThat(kill.gapMillis(100)).isCloseTo(1_001, within(1.0));
     }
 
-    /** The fear: who leads is known with a delay, and a shard that has just been handed over counts as one that lost its leader. */
+    /** Leaders are observed with a delay; a shard that was just handed over must not count as a failover. */
     @Test
     void leavesOutShardsWhoseLeaderCameOrWentAtThatMoment() {
         for (long at = 0; at < 3 * SECOND; at += 10 * MILLI) {
@@ -140,7 +140,7 @@ final class FailoverTest {
     }
 
     @Test
-    void knowsOfNoneIfNobodyLostALeader() {
+    void reportsNoFailoverIfNoLeaderWasLost() {
         write(1, 0, MILLI);
 
         assertThat(failovers(

@@ -33,7 +33,7 @@ final class LabRunTest {
     private Runnable end = () -> {};
     private boolean endsEarly;
 
-    private RunResult run(Duration time, FaultInjector disturbance) throws InterruptedException {
+    private RunResult run(Duration time, FaultInjector injector) throws InterruptedException {
         LoadOptions load = new LoadOptions(2, 1, 1_000, Duration.ofSeconds(1), 1);
         RunPlan plan = new RunPlan(WorkloadKind.COUNTER, load, time, 10, "run", 1_000_000);
         RunListener listener = new RunListener() {
@@ -57,11 +57,11 @@ final class LabRunTest {
                 recorded.add(history);
             }
         };
-        return new LabRun("127.0.0.1:1", plan, disturbance, listener, unreachable -> {
+        return new LabRun("127.0.0.1:1", plan, injector, listener, unreachable -> {
                     unreachable.close();
                     return store.client();
                 })
-                .withPatience(Duration.ofMillis(1_500))
+                .withRecoveryTimeout(Duration.ofMillis(1_500))
                 .run();
     }
 
@@ -89,7 +89,7 @@ final class LabRunTest {
         assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.OK);
     }
 
-    /** The fear: the cluster stays broken because it has lost something, and nobody ever looks at the history. */
+    /** If the cluster stays broken because it has lost data, the history must still be checked. */
     @Test
     void findsWhatWasLostThoughTheClusterDoesNotHeal() throws InterruptedException {
         store.forgets = true;
@@ -106,13 +106,13 @@ final class LabRunTest {
         assertThat(run(LabRunTest::fail).verdict()).isEqualTo(Verdict.UNKNOWN);
     }
 
-    /** The fear: a store that never takes a write again after a fault keeps all it has, and gets ok. */
+    /** A store that accepts no more writes after a fault loses nothing, but must not pass. */
     @Test
     void isNotOkWhenTheStoreTakesNoWritesAfterTheEnd() throws InterruptedException {
         RunResult result = run(() -> store.refusedWrites = Integer.MAX_VALUE);
 
         assertThat(result.verdict()).isEqualTo(Verdict.UNKNOWN);
-        assertThat(result.doubts()).singleElement().asString().contains("takes no writes", "1 of 1 shards");
+        assertThat(result.doubts()).singleElement().asString().contains("accepts no writes", "1 of 1 shards");
     }
 
     @Test
@@ -123,7 +123,7 @@ final class LabRunTest {
         assertThat(result.doubts()).singleElement().asString().contains("10 of 10 operations did not succeed");
     }
 
-    /** The fear: what a caller did last before it was lost is missing from the record, and seems to come from nowhere. */
+    /** The last operation of a crashed caller must be recorded, or its effect would look like a phantom write. */
     @Test
     void whatALostCallerDidLastIsOfUnknownOutcome() throws InterruptedException {
         store.defect = new IllegalStateException("a defect");
@@ -137,9 +137,9 @@ final class LabRunTest {
                 .hasSize(1);
     }
 
-    /** The fear: one increment of unknown outcome explains every loss of the same counter until the end of the run. */
+    /** One increment of unknown outcome must not explain away every later loss on the same counter. */
     @Test
-    void nobodyUsesACounterAnyMoreOfWhichAnOutcomeIsUnknown() throws InterruptedException {
+    void retiresACounterAfterAnUnknownOutcome() throws InterruptedException {
         store.defect = new RingKvException(ErrorCode.OUTCOME_UNKNOWN, "No answer");
 
         RunResult result = run(() -> {});
@@ -161,7 +161,7 @@ final class LabRunTest {
                 .contains(unknown.key(), unknown.key() + ".1");
     }
 
-    /** The fear: the first exit code that lies ends the run, and nobody hears of the lie. */
+    /** A wrong exit code must be reported and must not end the run. */
     @Test
     void aContradictionIsAViolationAndEndsNothing() throws Exception {
         store.defect = new ContradictionException("exit code 0 does not fit: UNAVAILABLE");
@@ -181,9 +181,9 @@ final class LabRunTest {
                 .isEqualTo(Verdict.VIOLATED);
     }
 
-    /** The fear: a run of many hours goes on without faults after the first one that could not be undone. */
+    /** A long run must not continue without faults after one could not be undone. */
     @Test
-    void endsEarlyWhenTheClusterCannotBeMended() throws InterruptedException {
+    void endsEarlyWhenAFaultCannotBeUndone() throws InterruptedException {
         RunResult result = run(Duration.ofHours(1), new FaultInjector() {
             @Override
             public void start(Recorder recorder) {}
@@ -197,35 +197,35 @@ final class LabRunTest {
             }
 
             @Override
-            public List<String> troubles() {
+            public List<String> problems() {
                 return List.of("kill s1 could not be undone");
             }
         });
 
-        assertThat(result.note()).isEqualTo("ended after 1 s: the cluster could not be mended");
+        assertThat(result.note()).isEqualTo("ended after 1 s: a fault could not be undone");
         assertThat(result.without(List.of("kill", "wipe")).note())
-                .isEqualTo(result.note() + "; asked for, but never made: kill, wipe");
+                .isEqualTo(result.note() + "; requested but never injected: kill, wipe");
         assertThat(result.doubts()).containsExactly("kill s1 could not be undone");
         assertThat(result.verdict()).isEqualTo(Verdict.UNKNOWN);
     }
 
-    /** The fear: who ends a run of many hours early gets no verdict, or figures by which nothing worked from then on. */
+    /** A run that is ended early must get a verdict, and figures that cover only the actual load. */
     @Test
     void hasAVerdictAndTheFiguresOfItsLoadWhenItIsToldToEnd() throws InterruptedException {
         endsEarly = true;
-        Clocked disturbance = new Clocked();
+        Clocked injector = new Clocked();
 
-        RunResult result = run(Duration.ofHours(1), disturbance);
+        RunResult result = run(Duration.ofHours(1), injector);
 
         assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.OK);
         assertThat(result.doubts()).isEmpty();
-        assertThat(result.note()).isEqualTo("ended after 1 s: it was told to");
+        assertThat(result.note()).isEqualTo("ended after 1 s: it was told to stop");
         assertThat(result.loadTime()).isGreaterThanOrEqualTo(Duration.ofSeconds(1));
-        assertThat(result.toNanos()).isLessThanOrEqualTo(disturbance.endedNanos);
+        assertThat(result.toNanos()).isLessThanOrEqualTo(injector.endedNanos);
         assertThat(result.figures().seconds()).hasSize(result.loadTime().toSecondsPart());
     }
 
-    /** Takes down when it was told that the load is over. */
+    /** Records when it was told that the load is over. */
     private static final class Clocked implements FaultInjector {
         private Recorder clock = new Recorder(1);
         private long endedNanos;

@@ -12,7 +12,7 @@ import io.ringkv.testing.lab.check.Verdict;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Replicas are called equal only when all have said so, at one entry; a difference is remembered, even a mended one. */
+/** Replicas are equal only if all report the same digest for one entry; even a repaired divergence is reported. */
 final class ReplicaWatchTest {
     private static final long MILLI = 1_000_000;
     private static final ByteString GROUP = ByteString.copyFromUtf8("group");
@@ -77,7 +77,7 @@ final class ReplicaWatchTest {
     }
 
     @Test
-    void remembersADifferenceThatWasMended() {
+    void remembersADivergenceThatWasRepaired() {
         hear(50, replica(1, 12, "x"), replica(2, 12, "x"), replica(3, 12, "y"));
         hear(350, replica(1, 15, "z"), replica(2, 15, "z"), replica(3, 15, "z"));
 
@@ -94,8 +94,8 @@ final class ReplicaWatchTest {
     }
 
     @Test
-    void knowsNothingWhenNobodySpeaks() {
+    void isUnknownWithoutReports() {
         assertThat(findings().verdict()).isEqualTo(Verdict.UNKNOWN);
-        assertThat(findings().sentence()).isEqualTo("no manager said anything of replicas");
+        assertThat(findings().sentence()).isEqualTo("no manager reported the state of the replicas");
     }
 }

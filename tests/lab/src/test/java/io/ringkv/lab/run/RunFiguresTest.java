@@ -59,9 +59,9 @@ final class RunFiguresTest {
         });
     }
 
-    /** The fear: a shard at which nobody writes is said to take no writes. */
+    /** A shard that gets no writes must not be reported as refusing them. */
     @Test
-    void countsNoTimeInWhichNobodyTriedToWrite() {
+    void ignoresTimeWithoutWriteAttempts() {
         RunFigures figures = figures(
                 write(0, MILLI, Outcome.OK, ""),
                 write(SECOND, SECOND + 7 * MILLI, Outcome.OK, ""),
@@ -71,7 +71,7 @@ final class RunFiguresTest {
                 .hasValueSatisfying(gap -> assertThat(gap.getValue().millis()).isEqualTo(7));
     }
 
-    /** The fear: of all shards, the one that takes no write at all has no gap. */
+    /** A shard that accepted no write at all must still have a gap. */
     @Test
     void knowsTheGapOfAShardThatTookNoWrite() {
         RunFigures figures = figures(
@@ -83,7 +83,7 @@ final class RunFiguresTest {
                 .hasValueSatisfying(gap -> assertThat(gap.getValue().millis()).isEqualTo(3_000));
     }
 
-    /** The fear: the figures of a long run take more memory than there is, and all that it found is lost. */
+    /** The statistics of a long run must fit into memory, or its findings are lost. */
     @Test
     void aDayFitsIntoMemory() {
         long day = 86_400 * SECOND;

@@ -44,7 +44,7 @@ final class VoterWatchTest {
 
     @Test
     void seesAnAdditionAfterItWasUndone() {
-        String breach = "its voters went from [s1, s2, s3] to [s1, s2, s3, s4], which no operation wants";
+        String breach = "its voters changed from [s1, s2, s3] to [s1, s2, s3, s4], which no operation requested";
 
         assertThat(lasting(shard(BEFORE, BOTH, 20), moveAt("CLEAN"))).containsExactly(breach);
         assertThat(lasting(shard(BEFORE, BOTH, 20))).containsExactly(breach);
@@ -53,7 +53,8 @@ final class VoterWatchTest {
     @Test
     void seesTwoChangesAtOnce() {
         assertThat(lasting(shard(BEFORE, AFTER, 20), moveAt("ADD")))
-                .containsExactly("its voters went from [s1, s2, s3] to [s1, s2, s4], more than one change at a time");
+                .containsExactly(
+                        "its voters changed from [s1, s2, s3] to [s1, s2, s4], more than one change at a time");
     }
 
     @Test
@@ -75,7 +76,7 @@ final class VoterWatchTest {
         shard.getReplicasBuilder(1).setLedgerState(LedgerState.LEDGER_STATE_LOST);
         shard.getReplicasBuilder(2).setLedgerState(LedgerState.LEDGER_STATE_REMOVED);
 
-        assertThat(lasting(shard)).containsExactly("s3 is a voter, and has deleted its replica");
+        assertThat(lasting(shard)).containsExactly("s3 is a voter but has deleted its replica");
     }
 
     @Test

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The fear: the nemesis {@code late} delivers nothing late, and every store passes it. */
+/** The nemesis {@code late} must really deliver instructions late, or every store would pass it. */
 final class DelayingPartsTest {
     private static final Instruction FENCE =
             Instruction.newBuilder().setFence(FenceShard.getDefaultInstance()).build();

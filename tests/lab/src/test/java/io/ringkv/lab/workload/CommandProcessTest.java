@@ -19,7 +19,7 @@ final class CommandProcessTest {
                 "a warning: of something\nNO_ENDPOINT_REACHABLE: None of the addresses answers.",
                 "{\"schema\":\"v1\",\"error\":{\"code\":\"NO_ENDPOINT_REACHABLE\",\"number\":801,\"exitCode\":5}}"
             })
-    void understandsErrorsForPeopleAndForPrograms(String said) {
+    void parsesErrorsInTextAndJsonOutput(String said) {
         assertThatExceptionOfType(RingKvException.class)
                 .isThrownBy(() -> new CommandProcess(5, "", said).expect(0, 4))
                 .satisfies(e -> assertThat(e.code()).isEqualTo(ErrorCode.NO_ENDPOINT_REACHABLE));

@@ -33,7 +33,7 @@ final class FreshNamesTest {
     void givesUpWhatMayStillChange(ErrorCode code, String expected) {
         Call removal = removal(code);
         for (int i = 0; i < 2; i++) {
-            assertThatThrownBy(() -> removal.action().perform(nobody())).isInstanceOf(RingKvException.class);
+            assertThatThrownBy(() -> removal.action().perform(unusedAccess())).isInstanceOf(RingKvException.class);
         }
 
         assertThat(inUse()).isEqualTo(expected);
@@ -46,7 +46,7 @@ final class FreshNamesTest {
     }
 
     @SuppressWarnings("NullAway") // The calls of this test reach nothing.
-    private static Access nobody() {
+    private static Access unusedAccess() {
         return new Access(null, null, List.of(), Duration.ZERO, "");
     }
 }

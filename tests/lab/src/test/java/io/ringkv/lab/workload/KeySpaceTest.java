@@ -10,7 +10,10 @@ import org.junit.jupiter.api.Test;
 final class KeySpaceTest {
     private final KeySpace space = new KeySpace("register.1.abc");
 
-    /** The fear: callers leave a shard in trouble one key after the other, and it seems that nobody can write to it. */
+    /**
+     * A replacement key must stay on its shard; otherwise callers would leave a troubled shard, which would then look
+     * unwritable.
+     */
     @Test
     void aFreshNameLiesWhereTheOldOneDid() {
         assertThat(space.key("r1.7")).isNotEqualTo(space.key("r1"));

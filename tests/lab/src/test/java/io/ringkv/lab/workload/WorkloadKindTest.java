@@ -32,16 +32,16 @@ final class WorkloadKindTest {
         return functions;
     }
 
-    /** The fear: a read with the tokens of all clients misses what a typed command has written, rightly, and is called stale. */
+    /** A session read may rightly miss a command-line write, and would then be reported as stale. */
     @Test
-    void nobodyReadsInASessionWhereOthersTypeCommands() {
+    void theCommandsWorkloadHasNoSessionReads() {
         assertThat(functions(WorkloadKind.REGISTER)).contains(Function.SESSION_READ);
         assertThat(functions(WorkloadKind.COMMANDS)).contains(Function.READ).doesNotContain(Function.SESSION_READ);
     }
 
-    /** The fear: a typed cas never finds what it expects, as others have long changed it. */
+    /** On a shared register a command-line cas would never succeed, because others change it much faster. */
     @Test
-    void whoTypesCommandsHasARegisterThatNobodyElseChanges() {
+    void eachCommandLineCallerHasAPrivateRegister() {
         List<String> keys = List.of("r0", "r1");
         Workload workload = new CommandWorkload(new KeySpace("run"), keys, CALLERS);
         Map<String, Set<Integer>> callers = new TreeMap<>();

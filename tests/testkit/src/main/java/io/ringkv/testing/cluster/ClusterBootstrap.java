@@ -13,14 +13,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Creates the cluster of a group of managers, as {@code ringkv cluster bootstrap} does. */
+/** Bootstraps a cluster on a group of running managers, as {@code ringkv cluster bootstrap} does. */
 final class ClusterBootstrap {
     private ClusterBootstrap() {}
 
     /**
      * Returns once the cluster exists.
      *
-     * @throws io.ringkv.common.error.RingKvException what the managers say against it
+     * @throws io.ringkv.common.error.RingKvException if the managers refuse the request
      */
     static void run(String managerAddresses, EmbeddedClusterOptions options, Duration timeout) {
         List<HostPort> managers = HostPort.parseList(managerAddresses);
@@ -32,7 +32,7 @@ final class ClusterBootstrap {
                         .setShards(options.shards())
                         .setReplicationFactor(options.replicationFactor()))
                 .build();
-        try (EventLoops loops = EventLoops.start(1, "founding")) {
+        try (EventLoops loops = EventLoops.start(1, "bootstrap")) {
             ManagedChannel channel = Channels.open(managers.get(0), loops, loops.group());
             try {
                 var unused = ManagerGrpc.newBlockingStub(channel)

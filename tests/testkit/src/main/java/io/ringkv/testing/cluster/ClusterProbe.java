@@ -9,21 +9,21 @@ import io.ringkv.rpc.ShardStatus;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/** What the managers say of a cluster at one moment. Threading: stateless. */
-final class ClusterLook {
+/** Asks the managers whether a cluster is ready and which server leads a shard. Threading: stateless. */
+final class ClusterProbe {
     private static final ReadOptions SHORT = ReadOptions.defaults().withTimeout(Duration.ofSeconds(2));
 
-    private ClusterLook() {}
+    private ClusterProbe() {}
 
-    /** What keeps the cluster from being ready; null when nothing does. */
+    /** Returns the reason why the cluster is not ready, or null if it is ready. */
     static @Nullable String problem(BlockingRingKvClient client) {
         try {
             ClusterStatus status = client.status(SHORT);
             if (!status.getComplete()) {
-                return "no manager leads";
+                return "no manager is the leader";
             }
             if (!status.getPlaced()) {
-                return "the shards are not placed; servers: " + status.getServersCount();
+                return "the shards have not been placed yet; servers: " + status.getServersCount();
             }
             for (ShardStatus shard : status.getShardsList()) {
                 if (shard.getLeader() == 0

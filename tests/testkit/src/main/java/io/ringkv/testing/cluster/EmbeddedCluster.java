@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole cluster, managers and servers, in this JVM: the real thing on loopback ports, with its files in a directory.
+ * Runs a complete cluster of real managers and servers in this JVM, on loopback ports, with its data in a directory.
  *
  * <pre>{@code
  * try (EmbeddedCluster cluster = EmbeddedCluster.start(3)) {
@@ -46,13 +46,14 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>Members are named m1, m2, ... and s1, s2, ...; their ports are chosen by the system and kept over restarts.
+ * <p>Members are named m1, m2, ... and s1, s2, ... The operating system chooses their ports, which they keep across
+ * restarts.
  *
- * <p>Threading: for one thread at a time; the client is for any number.
+ * <p>Threading: use the cluster from one thread at a time. Its clients are thread-safe.
  */
 public final class EmbeddedCluster implements AutoCloseable {
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
-    /** Large clusters on small machines take longer. */
+    /** Added to the timeout for each server, because large clusters take longer on small machines. */
     private static final Duration READY_TIMEOUT_PER_SERVER = Duration.ofSeconds(2);
 
     private static final long POLL_MILLIS = 5;
@@ -73,21 +74,26 @@ public final class EmbeddedCluster implements AutoCloseable {
         this.directory = directory;
     }
 
-    /** Starts a cluster of three managers and so many servers in a temporary directory, and waits until it is ready. */
+    /**
+     * Starts three managers and the given number of servers in a temporary directory, and waits until the cluster is
+     * ready.
+     */
     public static EmbeddedCluster start(int servers) {
         return start(EmbeddedClusterOptions.ofServers(servers));
     }
 
     /**
-     * Starts a cluster and waits until it is ready. In a directory that holds one already, that one is started again.
+     * Starts a cluster and waits until it is ready. If the directory already holds a cluster, that cluster is
+     * restarted.
      *
-     * @throws IllegalStateException if it is not ready within a minute and two seconds per server, saying what is missing
+     * @throws IllegalStateException if the cluster is not ready within one minute plus two seconds per server; the
+     *     message says what is missing
      */
     public static EmbeddedCluster start(EmbeddedClusterOptions options) {
         return start(options, ServerProcess::start);
     }
 
-    /** The same with servers that are put together in another way; {@code start} starts one of them. */
+    /** Like {@link #start(EmbeddedClusterOptions)}, but calls {@code start} to start each server. */
     public static EmbeddedCluster start(EmbeddedClusterOptions options, Function<ServerConfig, ServerProcess> start) {
         EmbeddedCluster cluster = new EmbeddedCluster(options, start, directoryOf(options));
         try {
@@ -120,7 +126,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         startTogether(servers, "s", options.servers(), this::startServer);
     }
 
-    /** Members start at the same time: each spends most of its start waiting. */
+    /** Starts the members in parallel, because each spends most of its startup time waiting. */
     private static <T> void startTogether(Map<String, T> members, String prefix, int count, Function<String, T> start) {
         Map<String, CompletableFuture<T>> starting = new LinkedHashMap<>();
         for (int number = 1; number <= count; number++) {
@@ -170,7 +176,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         return server;
     }
 
-    /** Addresses for clients: those of all running servers, then those of all managers. */
+    /** Returns the comma-separated client addresses of all running servers, followed by those of all managers. */
     public String endpoints() {
         List<String> addresses = new ArrayList<>();
         servers.values().forEach(server -> addresses.add(server.addresses().client()));
@@ -178,7 +184,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         return String.join(",", addresses);
     }
 
-    /** A client that lives as long as the cluster. */
+    /** Returns a shared client, which is closed with the cluster. */
     public RingKvClient client() {
         RingKvClient existing = client;
         if (existing == null) {
@@ -188,32 +194,32 @@ public final class EmbeddedCluster implements AutoCloseable {
         return existing;
     }
 
-    /** Another client; the caller closes it. */
+    /** Creates a new client, which the caller must close. */
     public RingKvClient newClient() {
         return RingKvClient.connect(ClientOptions.of(endpoints()));
     }
 
-    /** A running server by its name. */
+    /** Returns the running server with this name. The internals reached through it are not a stable API. */
     public ServerProcess server(String name) {
         return running(servers, name);
     }
 
-    /** A running manager by its name. */
+    /** Returns the running manager with this name. The internals reached through it are not a stable API. */
     public ManagerProcess manager(String name) {
         return running(managers, name);
     }
 
-    /** Names of the servers that run. */
+    /** Returns the names of the running servers. */
     public List<String> runningServers() {
         return List.copyOf(servers.keySet());
     }
 
-    /** Names of the managers that run. */
+    /** Returns the names of the running managers. */
     public List<String> runningManagers() {
         return List.copyOf(managers.keySet());
     }
 
-    /** Name of the manager that leads, or null while none does. */
+    /** Returns the name of the leading manager, or null if there is none. */
     public @Nullable String managerLeader() {
         return managers.entrySet().stream()
                 .filter(member -> member.getValue().isLeader())
@@ -233,7 +239,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
     }
 
-    /** Stops a member in good order. */
+    /** Stops a member gracefully. */
     public void stop(String name) {
         if (name.startsWith("m")) {
             manager(name).close();
@@ -244,7 +250,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
     }
 
-    /** Starts a member that was killed or stopped, or a new server that joins. */
+    /** Restarts a member that was killed or stopped. An unused server name starts a new server, which joins. */
     public void restart(String name) {
         if (name.startsWith("m")) {
             managers.put(name, startManager(name));
@@ -254,20 +260,24 @@ public final class EmbeddedCluster implements AutoCloseable {
     }
 
     /**
-     * Cuts all links between these members and the others, both ways, until {@link #heal}. Clients reach every member all the
-     * time. Further calls cut more.
+     * Cuts all links between these members and the others, in both directions, until {@link #heal} is called. Clients
+     * still reach every member. Further calls add to the existing cuts.
      */
     public void partition(String... side) {
         links.cutAround(List.of(side));
     }
 
-    /** All members reach each other again. */
+    /** Heals all partitions. Members that are not running stay down; see {@link #restoreAll}. */
     public void heal() {
         links.heal();
     }
 
-    /** Heals all links, starts the first members again that do not run, and waits until the cluster is ready. */
-    public void mend() {
+    /**
+     * Heals all partitions, restarts the initial members that are not running, and waits until the cluster is ready.
+     *
+     * @throws IllegalStateException if the cluster is not ready within one minute
+     */
+    public void restoreAll() {
         heal();
         names("m", options.managers())
                 .filter(name -> !managers.containsKey(name))
@@ -276,14 +286,26 @@ public final class EmbeddedCluster implements AutoCloseable {
         awaitReady(READY_TIMEOUT);
     }
 
+    /**
+     * The former name of {@link #restoreAll}.
+     *
+     * @deprecated use {@link #restoreAll}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // the test kit does not depend on Error Prone's annotations
+    public void mend() {
+        restoreAll();
+    }
+
     private static Stream<String> names(String prefix, int count) {
         return IntStream.rangeClosed(1, count).mapToObj(number -> prefix + number);
     }
 
     /**
-     * Name of the server that leads the shard of a key, as the managers know it; waits until there is one.
+     * Returns the name of the server that leads a key's shard according to the managers, waiting for a leader if
+     * necessary.
      *
-     * @throws IllegalStateException if there is none for a minute
+     * @throws IllegalStateException if the shard has no leader for one minute
      */
     public String leaderOf(Bytes key) {
         BlockingRingKvClient asks = client().blocking();
@@ -291,7 +313,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         await(
                 READY_TIMEOUT,
                 () -> {
-                    long id = ClusterLook.leaderOf(key, asks);
+                    long id = ClusterProbe.leaderOf(key, asks);
                     servers.forEach((name, server) -> {
                         if (server.id().value() == id) {
                             leader[0] = name;
@@ -299,21 +321,27 @@ public final class EmbeddedCluster implements AutoCloseable {
                     });
                     return !leader[0].isEmpty();
                 },
-                () -> "nobody leads the shard of " + key);
+                () -> "no server leads the shard of " + key);
         return leader[0];
     }
 
     /**
-     * Waits until a manager leads, all servers that run are ACTIVE, and every shard has its leader and all its replicas.
+     * Waits until there is a leading manager, the shards are placed, and every shard has a leader and all its replicas
+     * are healthy.
      *
-     * @throws IllegalStateException when time is over, saying what is missing
+     * @throws IllegalStateException on timeout; the message says what is missing
      */
     public void awaitReady(Duration timeout) {
         BlockingRingKvClient asks = client().blocking();
-        await(timeout, () -> ClusterLook.problem(asks) == null, () -> String.valueOf(ClusterLook.problem(asks)));
+        await(timeout, () -> ClusterProbe.problem(asks) == null, () -> String.valueOf(ClusterProbe.problem(asks)));
     }
 
-    /** Waits for anything; {@code missing} says what was waited for when time is over. */
+    /**
+     * Polls until {@code condition} is true.
+     *
+     * @param missing describes what was waited for, for the message of the exception
+     * @throws IllegalStateException on timeout
+     */
     public static void await(Duration timeout, BooleanSupplier condition, Supplier<String> missing) {
         long deadline = System.nanoTime() + timeout.toNanos();
         while (!condition.getAsBoolean()) {
@@ -332,12 +360,12 @@ public final class EmbeddedCluster implements AutoCloseable {
     private static <T> T running(Map<String, T> members, String name) {
         T member = members.get(name);
         if (member == null) {
-            throw new IllegalArgumentException(name + " does not run; running: " + members.keySet());
+            throw new IllegalArgumentException(name + " is not running; running members: " + members.keySet());
         }
         return member;
     }
 
-    /** Stops everything at once, and deletes the directory if it was a temporary one. */
+    /** Stops all members immediately, and deletes the directory if it is a temporary one. */
     @Override
     public void close() {
         RingKvClient open = client;

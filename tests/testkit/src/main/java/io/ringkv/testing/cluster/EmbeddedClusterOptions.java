@@ -8,17 +8,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an {@link EmbeddedCluster} is made of. Immutable; every {@code with} method returns a changed copy.
+ * The size and settings of an {@link EmbeddedCluster}. Immutable; every {@code with} method returns a changed copy.
  *
- * @param servers number of KV servers, s1, s2, ...
- * @param managers number of managers, m1, m2, ...: 1, 3 or 5
- * @param shards number of shards, 0 = two per server
- * @param replicationFactor replicas of each shard, 0 = three, or as many as there are servers
- * @param directory where everything is kept; null = a temporary directory that is deleted at the end
- * @param downAfter a server that is silent for so long counts as DOWN
+ * @param servers number of KV servers, named s1, s2, ...
+ * @param managers number of managers, named m1, m2, ...: 1, 3 or 5
+ * @param shards number of shards; 0 means two per server
+ * @param replicationFactor replicas per shard; 0 means three, or the number of servers if that is smaller
+ * @param directory where the members keep their data; null means a temporary directory that is deleted on close
+ * @param downAfter how long a server may miss heartbeats before it is marked DOWN
  * @param electionTimeoutMinMillis lower bound of all election timeouts
  * @param electionTimeoutMaxMillis upper bound of all election timeouts
- * @param serverSettings further settings of all servers, as in their configuration file
+ * @param serverSettings additional settings for all servers, with the keys of their configuration file
  */
 public record EmbeddedClusterOptions(
         int servers,
@@ -35,13 +35,13 @@ public record EmbeddedClusterOptions(
         Objects.requireNonNull(downAfter, "downAfter");
         serverSettings = Map.copyOf(serverSettings);
         if (servers < 1 || managers < 1 || shards < 0 || replicationFactor < 0) {
-            throw new IllegalArgumentException(
-                    "embedded cluster: " + servers + " servers, " + managers + " managers, " + shards + " shards, "
-                            + replicationFactor + " replicas (expected: 1 server and 1 manager or more)");
+            throw new IllegalArgumentException("embedded cluster: " + servers + " servers, " + managers + " managers, "
+                    + shards + " shards, " + replicationFactor
+                    + " replicas (expected: at least 1 server and 1 manager, and no negative number)");
         }
     }
 
-    /** The same without further settings of servers. */
+    /** Creates options without additional server settings. */
     public EmbeddedClusterOptions(
             int servers,
             int managers,
@@ -63,12 +63,12 @@ public record EmbeddedClusterOptions(
                 Map.of());
     }
 
-    /** Three managers, the given number of servers, all else by default. */
+    /** Returns options for three managers and the given number of servers, with defaults for everything else. */
     public static EmbeddedClusterOptions ofServers(int servers) {
         return new EmbeddedClusterOptions(servers, 3, 0, 0, null, Duration.ofSeconds(10), 300, 600, Map.of());
     }
 
-    /** The same with another number of managers. */
+    /** Returns a copy with a different number of managers. */
     public EmbeddedClusterOptions withManagers(int changed) {
         return new EmbeddedClusterOptions(
                 servers,
@@ -82,7 +82,7 @@ public record EmbeddedClusterOptions(
                 serverSettings);
     }
 
-    /** The same with another number of shards. */
+    /** Returns a copy with a different number of shards. */
     public EmbeddedClusterOptions withShards(int changed) {
         return new EmbeddedClusterOptions(
                 servers,
@@ -96,7 +96,7 @@ public record EmbeddedClusterOptions(
                 serverSettings);
     }
 
-    /** The same with another number of replicas of each shard. */
+    /** Returns a copy with a different replication factor. */
     public EmbeddedClusterOptions withReplicationFactor(int changed) {
         return new EmbeddedClusterOptions(
                 servers,
@@ -110,7 +110,7 @@ public record EmbeddedClusterOptions(
                 serverSettings);
     }
 
-    /** The same, kept in this directory beyond the end. */
+    /** Returns a copy that keeps the data in this directory, which is not deleted on close. */
     public EmbeddedClusterOptions withDirectory(Path changed) {
         return new EmbeddedClusterOptions(
                 servers,
@@ -124,7 +124,7 @@ public record EmbeddedClusterOptions(
                 serverSettings);
     }
 
-    /** The same with one more setting of all servers. */
+    /** Returns a copy with one more setting for all servers. */
     public EmbeddedClusterOptions withServerSetting(String key, String value) {
         Map<String, String> changed = new TreeMap<>(serverSettings);
         changed.put(key, value);

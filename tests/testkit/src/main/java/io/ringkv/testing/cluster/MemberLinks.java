@@ -19,39 +19,39 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The links between the members of an embedded cluster, which can be cut. Raft's are cut by {@link LinkFaults}; all others are
- * connections that the members make on event loops of ours: those to a member that is out of reach are closed, and new ones
- * refused.
+ * Cuts and heals the network links between the members of an embedded cluster. Raft traffic is cut by
+ * {@link LinkFaults}. All other traffic uses connections on event loops that this class provides: it closes the
+ * connections to an unreachable member and refuses new ones.
  *
- * <p>Threading: cut and healed by one thread; members connect on theirs.
+ * <p>Threading: one thread cuts and heals; members connect on their own threads.
  */
 final class MemberLinks implements AutoCloseable {
     private static final long CLOSE_MILLIS = 1_000;
 
-    /** Member and what it is known by; members that have stopped stay, for they come back under the same. */
-    private final Map<String, Doors> members = new ConcurrentHashMap<>();
+    /** Raft id and ports by member name. Stopped members stay, because they restart with the same id and ports. */
+    private final Map<String, Endpoints> members = new ConcurrentHashMap<>();
 
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
     private final Map<String, Set<Integer>> unreachable = new ConcurrentHashMap<>();
     private @Nullable LinkFaults raft;
 
-    private record Doors(String raftId, Set<Integer> ports) {}
+    private record Endpoints(String raftId, Set<Integer> ports) {}
 
-    /** Event loops for a member; what it connects to, it connects to on these. */
+    /** Creates the event loops on which a member opens its outgoing connections. */
     EventLoops loops(String member, int threads) {
         return EventLoops.start(threads, member + "-loop", () -> new Connection(member));
     }
 
     /**
-     * Learns where a member listens.
+     * Registers the addresses of a member.
      *
-     * @param raftId its name among the members of its Raft groups
+     * @param raftId its peer id in its Raft groups
      */
     void add(String member, String raftId, ProcessAddresses addresses) {
         Set<Integer> ports = List.of(addresses.client(), addresses.peer(), addresses.raft()).stream()
                 .map(address -> HostPort.parse(address).port())
                 .collect(Collectors.toUnmodifiableSet());
-        members.put(member, new Doors(raftId, ports));
+        members.put(member, new Endpoints(raftId, ports));
     }
 
     /** Cuts every link between these members and all others, both ways. Earlier cuts stay. */
@@ -71,8 +71,9 @@ final class MemberLinks implements AutoCloseable {
     }
 
     private void forbid(Collection<String> from, Collection<String> to) {
-        Set<Integer> ports =
-                to.stream().flatMap(member -> doors(member).ports().stream()).collect(Collectors.toSet());
+        Set<Integer> ports = to.stream()
+                .flatMap(member -> endpoints(member).ports().stream())
+                .collect(Collectors.toSet());
         for (String member : from) {
             unreachable.merge(member, ports, (before, more) -> {
                 Set<Integer> all = new HashSet<>(before);
@@ -83,19 +84,19 @@ final class MemberLinks implements AutoCloseable {
     }
 
     private Set<String> raftIds(Collection<String> names) {
-        return names.stream().map(member -> doors(member).raftId()).collect(Collectors.toSet());
+        return names.stream().map(member -> endpoints(member).raftId()).collect(Collectors.toSet());
     }
 
-    private Doors doors(String member) {
-        Doors doors = members.get(member);
-        if (doors == null) {
+    private Endpoints endpoints(String member) {
+        Endpoints endpoints = members.get(member);
+        if (endpoints == null) {
             throw new IllegalArgumentException(
                     "there is no member " + member + " (expected: one of " + members.keySet() + ")");
         }
-        return doors;
+        return endpoints;
     }
 
-    /** All members reach each other again. */
+    /** Heals all cuts. */
     void heal() {
         unreachable.clear();
         LinkFaults faults = raft;
@@ -110,7 +111,7 @@ final class MemberLinks implements AutoCloseable {
         heal();
     }
 
-    /** A connection that a member makes. */
+    /** An outgoing connection of a member. */
     private final class Connection extends NioSocketChannel {
         private final String from;
         private volatile int port;
@@ -126,7 +127,7 @@ final class MemberLinks implements AutoCloseable {
         @Override
         protected boolean doConnect(SocketAddress remote, @Nullable SocketAddress local) throws Exception {
             port = ((InetSocketAddress) remote).getPort();
-            connections.add(this); // before the look at the cuts: whoever cuts later finds it here
+            connections.add(this); // before checking the cuts, so that a later cut finds this connection
             if (isForbidden()) {
                 throw new ConnectException("the link from " + from + " to port " + port + " is cut");
             }

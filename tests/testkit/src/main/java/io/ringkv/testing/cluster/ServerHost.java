@@ -12,10 +12,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Several KV servers in this process, each with its own data directory and ports: for large clusters on small machines. One
- * that cannot go on, such as one that was removed from the cluster, is closed, and the others stay.
+ * Runs several KV servers in one process, each with its own data directory and ports, for large clusters on small
+ * machines. A server that fails, for example because it was removed from the cluster, is closed while the others keep
+ * running.
  *
- * <p>Threading: made and closed by one thread.
+ * <p>Threading: created and closed by one thread.
  */
 public final class ServerHost implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ServerHost.class);
@@ -28,15 +29,15 @@ public final class ServerHost implements AutoCloseable {
         this.servers = servers;
         this.running = servers.size();
         for (ServerProcess server : servers) {
-            // Not on the thread that tells: it belongs to the server and could not wait for its own end.
+            // Not on the notifying thread: it belongs to the server and cannot wait for its own termination.
             CompletableFuture<Void> unused = server.failure().thenAcceptAsync(reason -> end(server, reason));
         }
     }
 
     /**
-     * Starts one server per configuration, all at the same time: each spends most of its start waiting.
+     * Starts one server per configuration, in parallel, because each spends most of its startup time waiting.
      *
-     * @throws RingKvException if one of them does not start; then none runs
+     * @throws RingKvException if a server fails to start; the others are then closed
      */
     public static ServerHost start(List<ServerConfig> configs) {
         List<CompletableFuture<ServerProcess>> starting = configs.stream()
@@ -63,7 +64,7 @@ public final class ServerHost implements AutoCloseable {
         return List.copyOf(servers);
     }
 
-    /** Completes with the reason of the last one when no server is left. */
+    /** Completes when the last server has failed, with that server's failure. */
     public CompletableFuture<RingKvException> failure() {
         return failure;
     }
@@ -79,7 +80,7 @@ public final class ServerHost implements AutoCloseable {
         }
     }
 
-    /** Stops all of them in good order, at the same time. */
+    /** Stops all servers gracefully, in parallel. */
     @Override
     public void close() {
         together(servers, ServerProcess::close);

@@ -1,2 +1,2 @@
-/** Whole clusters in one JVM. */
+/** Runs complete clusters in one JVM. */
 package io.ringkv.testing.cluster;

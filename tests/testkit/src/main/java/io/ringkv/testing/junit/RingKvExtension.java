@@ -16,14 +16,17 @@ import org.junit.jupiter.api.extension.ParameterResolutionException;
 import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** What {@link RingKvTest} promises. Stateless: clusters live in JUnit's store of the context that they belong to. */
+/**
+ * The JUnit extension behind {@link RingKvTest}. Stateless: each cluster is kept in the JUnit store of the context that
+ * owns it.
+ */
 final class RingKvExtension implements ParameterResolver, BeforeEachCallback, AfterEachCallback {
     private static final ExtensionContext.Namespace NAMESPACE =
             ExtensionContext.Namespace.create(RingKvExtension.class);
     private static final Set<Class<?>> TYPES =
             Set.of(EmbeddedCluster.class, RingKvClient.class, BlockingRingKvClient.class, HistoryRecorder.class);
 
-    /** A cluster and what was recorded of it. JUnit closes it with the context in whose store it is. */
+    /** A cluster and its recorder. JUnit closes it together with the context that stores it. */
     private record Session(EmbeddedCluster cluster, HistoryRecorder recorder) implements AutoCloseable {
         @Override
         public void close() {
@@ -31,9 +34,9 @@ final class RingKvExtension implements ParameterResolver, BeforeEachCallback, Af
         }
     }
 
-    /** Where the annotation stands, and the context that owns the cluster. */
+    /** The annotation that applies, and the context that owns the cluster. */
     private record Owner(RingKvTest test, ExtensionContext context) {
-        /** Unlike its context's store, which shows what is in those of its parents, this is different for each owner. */
+        /** A key that is unique per owner, because a context's store also exposes the entries of its parents. */
         String key() {
             return context.getUniqueId();
         }
@@ -55,8 +58,9 @@ final class RingKvExtension implements ParameterResolver, BeforeEachCallback, Af
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         Session session = ownerOf(context)
-                .orElseThrow(() -> new ParameterResolutionException("A cluster per method is for test methods and"
-                        + " @BeforeEach; constructors and @BeforeAll can have one per class only."))
+                .orElseThrow(() -> new ParameterResolutionException(
+                        "With perMethod = true, only test methods and @BeforeEach methods can take cluster "
+                                + "parameters. Constructors and @BeforeAll methods need a cluster per class."))
                 .session();
         Class<?> type = parameter.getParameter().getType();
         if (type == EmbeddedCluster.class) {
@@ -73,7 +77,7 @@ final class RingKvExtension implements ParameterResolver, BeforeEachCallback, Af
     public void beforeEach(ExtensionContext context) {
         ownerOf(context)
                 .flatMap(Owner::running)
-                .ifPresent(session -> session.cluster().mend());
+                .ifPresent(session -> session.cluster().restoreAll());
     }
 
     @Override
@@ -81,10 +85,13 @@ final class RingKvExtension implements ParameterResolver, BeforeEachCallback, Af
         ownerOf(context)
                 .flatMap(Owner::running)
                 .map(Session::recorder)
-                .ifPresent(HistoryRecorder::assertNewsLinearizable);
+                .ifPresent(HistoryRecorder::assertNewOperationsLinearizable);
     }
 
-    /** By the nearest annotation, from the method outwards; empty if it speaks of methods and there is none here. */
+    /**
+     * Finds the owner by the nearest annotation, from the method outwards. Empty if the annotation is per method and
+     * the context has no test method.
+     */
     private static Optional<Owner> ownerOf(ExtensionContext context) {
         for (Optional<ExtensionContext> next = Optional.of(context);
                 next.isPresent();

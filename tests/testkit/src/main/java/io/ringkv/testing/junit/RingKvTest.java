@@ -9,20 +9,21 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives tests a cluster in this JVM. On a class: one for all its tests, nested ones too; what a test has broken is mended before
- * the next. On a method, which has its {@code @Test} besides: one for this test alone.
+ * Provides JUnit tests with a cluster in this JVM. On a class, all its tests share one cluster, including nested tests;
+ * partitions are healed and stopped members restarted before each test. On a {@code @Test} method, that test gets its
+ * own cluster.
  *
- * <p>Tests, constructors and methods such as {@code @BeforeEach} get it as parameters:
+ * <p>Tests, constructors and lifecycle methods such as {@code @BeforeEach} can declare these parameters:
  *
  * <ul>
- *   <li>{@link io.ringkv.testing.cluster.EmbeddedCluster}: the cluster, to be harmed and asked;
- *   <li>{@link io.ringkv.client.RingKvClient} or {@link io.ringkv.client.BlockingRingKvClient}: a connected client, which ends
- *       with the cluster;
- *   <li>{@link io.ringkv.testing.record.HistoryRecorder}: records clients; what a test has recorded is checked after it,
- *       together with what those before did to the same keys, and fails it if that was not linearizable.
+ *   <li>{@link io.ringkv.testing.cluster.EmbeddedCluster}: the cluster, to inject faults and query its state;
+ *   <li>{@link io.ringkv.client.RingKvClient} or {@link io.ringkv.client.BlockingRingKvClient}: a connected client,
+ *       which is closed with the cluster;
+ *   <li>{@link io.ringkv.testing.record.HistoryRecorder}: records the operations of clients. A test fails if its
+ *       operations, together with those of earlier tests on the same keys, are not linearizable.
  * </ul>
  *
- * <p>The cluster starts when the first parameter is asked for. Needs JUnit 5.13 or newer.
+ * <p>The cluster starts when the first parameter is resolved. Needs JUnit 5.13 or newer.
  */
 @Documented
 @Inherited
@@ -30,21 +31,21 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Retention(RetentionPolicy.RUNTIME)
 @ExtendWith(RingKvExtension.class)
 public @interface RingKvTest {
-    /** Number of servers, called s1, s2, ... */
+    /** Number of servers, named s1, s2, ... */
     int servers() default 3;
 
-    /** Number of managers, called m1, m2, ...: 1, 3 or 5. */
+    /** Number of managers, named m1, m2, ...: 1, 3 or 5. */
     int managers() default 3;
 
-    /** Number of shards; 0 = two per server. */
+    /** Number of shards; 0 means two per server. */
     int shards() default 0;
 
-    /** Replicas of each shard; 0 = three, or as many as there are servers. */
+    /** Replicas per shard; 0 means three, or the number of servers if that is smaller. */
     int replicationFactor() default 0;
 
-    /** Further settings of all servers, each as {@code name=value}. */
+    /** Additional settings for all servers, each as {@code name=value}. */
     String[] settings() default {};
 
-    /** On a class: each test method gets a cluster of its own. */
+    /** On a class: whether each test method gets its own cluster. */
     boolean perMethod() default false;
 }

@@ -1,2 +1,2 @@
-/** Clusters as parameters of JUnit tests. */
+/** A JUnit extension that passes embedded clusters to tests as parameters. */
 package io.ringkv.testing.junit;

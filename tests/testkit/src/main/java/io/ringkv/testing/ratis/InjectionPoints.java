@@ -14,7 +14,7 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where Ratis lets foreign code look at a request before anything is done with it. Most points are at the receiver,
+ * Hooks into Ratis' code injection points, which see a request before it is processed. Most points are at the receiver,
  * where the remote side is the sender; the last is at the sender, where Ratis names no remote side.
  */
 final class InjectionPoints {
@@ -57,7 +57,7 @@ final class InjectionPoints {
                 : Optional.empty();
     }
 
-    /** Has every request of this JVM shown to the check; what the check throws, the request's sender gets to see. */
+    /** Passes every request in this JVM to the check. The sender of the request receives what the check throws. */
     static void install(Consumer<Request> check) {
         POINTS.forEach((name, reading) -> CodeInjectionForTesting.put(name, (local, remote, arguments) -> {
             reading.read(local, remote, arguments).ifPresent(check);

@@ -1,6 +1,8 @@
 package io.ringkv.testing.ratis;
 
-/** A request was refused by {@link LinkFaults}. Cheap: it has no stack trace, for it is thrown many times a second. */
+/**
+ * Thrown when {@link LinkFaults} refuses a request. It has no stack trace, because it is thrown many times a second.
+ */
 public final class LinkCutException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

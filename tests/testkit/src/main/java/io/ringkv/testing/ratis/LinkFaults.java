@@ -14,40 +14,40 @@ import org.apache.ratis.protocol.RaftPeerId;
  * Cuts links between the Raft servers of this JVM: requests that a fault covers fail as if the connection had broken.
  *
  * <p>It uses the injection points that Ratis leaves in its main code. These are global to the JVM and hold one piece of
- * code each, so this class is their only user: it shares them between all open instances, and takes its code out
- * again when the last instance is closed. Instances do not disturb each other as long as no two of them speak of the
- * same peer id; ids must therefore be unique in the JVM (those of {@code RatisCluster} are), and tests that use this
- * class may run at the same time.
+ * code each, so this class is their only user: it shares them between all open instances, and takes its code out again
+ * when the last instance is closed. Instances do not disturb each other as long as no two of them use the same peer id;
+ * ids must therefore be unique in the JVM (those of {@code RatisCluster} are), and tests that use this class may run at
+ * the same time.
  *
- * <p>What a fault does, exactly: a covered request is refused by its receiver before anything is done with it (only
- * read-index requests, which have no injection point there, are refused at the sender). Replies are never touched.
- * When {@link #refuse} returns, every request not yet looked at by its receiver is subject to the fault, but one that
- * passed before may still be carried out and answered: await an effect, do not assume it. Closing a fault, or this
- * object, heals at once; the sender's next try passes. Group management and client requests are not covered.
+ * <p>What a fault does, exactly: a covered request is refused by its receiver before it is processed (only read-index
+ * requests, which have no injection point there, are refused at the sender). Replies are never touched. When
+ * {@link #refuse} returns, every request not yet looked at by its receiver is subject to the fault, but one that passed
+ * before may still be carried out and answered: await an effect, do not assume it. Closing a fault, or this object,
+ * heals at once; the sender's next try passes. Group management and client requests are not covered.
  *
  * <p>Thread-safe.
  */
 public final class LinkFaults implements AutoCloseable {
-    /** What kind of request. */
+    /** The kind of a Raft request. */
     public enum Traffic {
         /** Appends without entries. */
         HEARTBEATS,
         /** Appends with entries. */
         ENTRIES,
-        /** Requests for votes, and before them for pre-votes, that a candidate sends. */
+        /** A candidate's vote and pre-vote requests. */
         VOTES,
         /** Chunks of a snapshot. */
         SNAPSHOTS,
         /** A leader's order to start an election, which is how leadership is transferred. */
         ELECTION_ORDERS,
-        /** A follower's question for the leader's read index. */
+        /** A follower's request for the leader's read index. */
         READ_INDEXES
     }
 
-    /** One request on its way. */
+    /** A request in flight. */
     public record Request(RaftPeerId from, RaftPeerId to, Traffic traffic) {}
 
-    /** A fault in force. Closing it heals it; closing it twice is harmless. */
+    /** An active fault. Closing it heals it; closing it twice is harmless. */
     public interface Fault extends AutoCloseable {
         @Override
         void close();
@@ -107,7 +107,7 @@ public final class LinkFaults implements AutoCloseable {
                 || (other.contains(request.from()) && one.contains(request.to())));
     }
 
-    /** The same for peers that are known by the text of their ids. */
+    /** Like {@link #partition}, with the peer ids as strings. */
     public Fault cutBetween(Set<String> oneSide, Set<String> otherSide) {
         return partition(peers(oneSide), peers(otherSide));
     }
@@ -121,12 +121,12 @@ public final class LinkFaults implements AutoCloseable {
         rules.clear();
     }
 
-    /** How many requests were refused so far. A test of a fault should see that the fault was met. */
+    /** Returns the number of requests refused so far. A test should use it to verify that its fault had an effect. */
     public long refusals() {
         return refusals.get();
     }
 
-    /** Heals everything and, if this is the last open instance of the JVM, takes our code out of Ratis. */
+    /** Heals everything. The last open instance in the JVM also removes the hooks from Ratis. */
     @Override
     public void close() {
         if (!closed.compareAndSet(false, true)) {

@@ -1,5 +1,5 @@
 /**
- * Bare Ratis in one JVM, with faults on its links: for tests of what Ratis itself does, and for attacks on the rules
- * that keep RingKV safe on top of it.
+ * Faults on the links between Ratis servers in one JVM, for tests of Ratis itself and of the rules that keep RingKV
+ * safe on top of it.
  */
 package io.ringkv.testing.ratis;

@@ -20,23 +20,23 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Records every operation of clients on single keys, and checks that all of them together are linearizable: that there is one
- * order of them which respects real time and explains every answer.
+ * Records the single-key operations of clients and checks that they are linearizable: that there is one order of all of
+ * them which respects real time and explains every result.
  *
  * <pre>{@code
  * HistoryRecorder recorder = new HistoryRecorder();
  * RingKvClient client = recorder.record(cluster.client());
- * // any number of threads work with the client while the cluster is harmed
+ * // any number of threads use the client while faults are injected
  * recorder.assertLinearizable();
  * }</pre>
  *
- * <p>Everybody who changes these keys must do so through a recorded client, from the time when the keys were absent. Scans and
- * reads of less than linearizable consistency are passed on without being recorded; keys that a batch has changed are not judged.
+ * <p>All writes to the recorded keys must go through a recorded client, starting when the keys are absent. Scans and
+ * reads with a consistency weaker than linearizable are not recorded. Keys written by a batch are not checked.
  *
  * <p>Safe for use by any thread.
  */
 public final class HistoryRecorder {
-    /** Most operations that are kept; about 300 bytes each. */
+    /** Maximum number of recorded operations; each takes about 300 bytes. */
     public static final int MAX_OPERATIONS = 1_000_000;
 
     private final long originNanos = System.nanoTime();
@@ -44,24 +44,24 @@ public final class HistoryRecorder {
     private final Set<OpenOperation> open = new HashSet<>();
     private final Set<String> notJudged = new HashSet<>();
 
-    /** Keys of which something was recorded that {@link #assertNewsLinearizable} has not judged yet. */
-    private final Set<String> news = new HashSet<>();
+    /** Keys with operations that {@link #assertNewOperationsLinearizable} has not checked yet. */
+    private final Set<String> unchecked = new HashSet<>();
 
-    /** Keys whose history it has found wrong: nothing that is added to it could make it right. */
-    private final Set<String> accused = new HashSet<>();
+    /** Keys with a violation that was already reported; further operations cannot make them linearizable. */
+    private final Set<String> reported = new HashSet<>();
 
-    /** Whether anything has begun since it judged last. */
+    /** Whether an operation has begun since the last incremental check. */
     private boolean hasBegun;
 
     private final PriorityQueue<Long> idle = new PriorityQueue<>();
     private long processes;
 
-    /** The same client, but recorded. Closing it closes the other. */
+    /** Returns a client that delegates to {@code client} and records its operations. Closing it closes the delegate. */
     public RingKvClient record(RingKvClient client) {
         return new RecordingClient(client, this);
     }
 
-    /** What was done so far. What has no outcome yet is in it with an unknown one. */
+    /** Returns the operations recorded so far. Those still in flight have an unknown outcome. */
     public synchronized History history() {
         return historyOf(key -> true);
     }
@@ -73,51 +73,62 @@ public final class HistoryRecorder {
         return History.ofTimed(all, List.of());
     }
 
-    /** Looks for an order of all operations so far; says {@link Verdict#UNKNOWN} if it gave up, or if there are none. */
+    /** Checks the operations recorded so far. The verdict is {@link Verdict#UNKNOWN} if the checker gave up. */
     public CheckResult check() {
         return Checkers.of(Subject.REGISTER).check(history());
     }
 
     /**
-     * Fails if the operations so far are not linearizable, and shows those that no order explains.
+     * Asserts that the operations recorded so far are linearizable. The failure message shows the operations that
+     * conflict.
      *
-     * @throws AssertionError also if nobody can tell, or if nothing was recorded
+     * @throws AssertionError if they are not linearizable, the checker gave up, or nothing was recorded
      */
     public void assertLinearizable() {
         CheckResult result = check();
         if (result.operations() == 0) {
-            throw new AssertionError(
-                    "Nothing was recorded that can be judged: work with the client that record() returns.");
+            throw new AssertionError("Nothing was recorded that can be checked. Use the client that record() returns.");
         }
         failUnlessOk(result);
     }
 
     /**
-     * The same for one of several tests that share this recorder: fails if what was recorded since the last call is not
-     * linearizable, together with all that had been recorded of the same keys. Each key is accused once. Does nothing if no
-     * operation has begun since, or none on a key that is judged.
+     * Asserts that the operations recorded since the last call, together with all earlier operations on the same keys,
+     * are linearizable. This is for tests that share a recorder. A violation on a key is reported only once. Does
+     * nothing if no operation on a checked key has begun since the last call.
      *
-     * @throws AssertionError also if nobody can tell
+     * @throws AssertionError if they are not linearizable, or the checker gave up
      */
-    public void assertNewsLinearizable() {
-        CheckResult result = Checkers.of(Subject.REGISTER).check(takeNews());
-        accuse(result.violations());
+    public void assertNewOperationsLinearizable() {
+        CheckResult result = Checkers.of(Subject.REGISTER).check(takeUnchecked());
+        markReported(result.violations());
         failUnlessOk(result);
     }
 
-    private synchronized History takeNews() {
+    /**
+     * The former name of {@link #assertNewOperationsLinearizable}.
+     *
+     * @deprecated use {@link #assertNewOperationsLinearizable}
+     */
+    @Deprecated
+    @SuppressWarnings("InlineMeSuggester") // the test kit does not depend on Error Prone's annotations
+    public void assertNewsLinearizable() {
+        assertNewOperationsLinearizable();
+    }
+
+    private synchronized History takeUnchecked() {
         if (!hasBegun) {
-            // What of earlier tests has ended since is left to the next one that records something.
+            // Operations of earlier tests that completed since then are checked with the next test that records.
             return new History(List.of(), List.of());
         }
-        History taken = historyOf(key -> news.contains(key) && !accused.contains(key));
-        news.clear();
+        History taken = historyOf(key -> unchecked.contains(key) && !reported.contains(key));
+        unchecked.clear();
         hasBegun = false;
         return taken;
     }
 
-    private synchronized void accuse(List<Violation> violations) {
-        violations.forEach(violation -> accused.add(violation.key()));
+    private synchronized void markReported(List<Violation> violations) {
+        violations.forEach(violation -> reported.add(violation.key()));
     }
 
     private static void failUnlessOk(CheckResult result) {
@@ -128,37 +139,37 @@ public final class HistoryRecorder {
         }
     }
 
-    /** Takes down that an operation begins now. */
+    /** Records the invocation of an operation. */
     synchronized OpenOperation begin(Function function, Bytes key, Datum input) {
         if (ended.size() + open.size() >= MAX_OPERATIONS) {
-            throw new IllegalStateException("more than " + MAX_OPERATIONS + " operations, as many as can be recorded");
+            throw new IllegalStateException("cannot record more than " + MAX_OPERATIONS + " operations");
         }
         Long process = idle.poll();
         OpenOperation call =
                 new OpenOperation(process == null ? processes++ : process, function, text(key), input, now());
         open.add(call);
-        news.add(call.key());
+        unchecked.add(call.key());
         hasBegun = true;
         return call;
     }
 
-    /** Takes down how it ended. */
+    /** Records the completion of an operation. */
     synchronized void end(OpenOperation call, Outcome outcome, Datum output, String error) {
         open.remove(call);
         ended.add(call.ended(outcome, output, error, now()));
-        news.add(call.key());
+        unchecked.add(call.key());
         if (outcome != Outcome.INFO) {
-            idle.add(call.process()); // a process of which nobody knows what it does never does anything else
+            idle.add(call.process()); // a process number is never reused after an unknown outcome
         }
     }
 
-    /** Takes down that it has come to a read, and of what. */
+    /** Records that an operation only read the given value. */
     synchronized void endAsRead(OpenOperation call, Datum seen) {
         end(call.asRead(), Outcome.OK, seen, "");
         open.remove(call);
     }
 
-    /** From now on this key is changed in ways that cannot be recorded. */
+    /** Excludes a key from checking, because it is written in a way that cannot be recorded. */
     synchronized void leaveOut(Bytes key) {
         notJudged.add(text(key));
     }
@@ -167,7 +178,7 @@ public final class HistoryRecorder {
         return System.nanoTime() - originNanos;
     }
 
-    /** A text for each sequence of bytes, and never the same for two. */
+    /** Converts bytes to text such that different bytes never give the same text. */
     static String text(Bytes bytes) {
         return bytes.asUtf8()
                 .filter(text -> !text.startsWith("0x"))

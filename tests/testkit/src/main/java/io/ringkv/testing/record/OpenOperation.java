@@ -6,13 +6,13 @@ import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
 
 /**
- * An operation that has no outcome yet. No two of one process are open at a time.
+ * A recorded operation that is still in flight. A process has at most one at a time.
  *
- * @param process who does it
- * @param function what
- * @param key what to
- * @param input with what
- * @param startNanos since when
+ * @param process the process that performs it
+ * @param function the kind of operation
+ * @param key the key that it acts on
+ * @param input the input
+ * @param startNanos time of the invocation
  */
 record OpenOperation(long process, Function function, String key, Datum input, long startNanos) {
     /** The same, if it turns out to have read only. */

@@ -39,8 +39,8 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Passes everything on to another client, and takes down what is done to single keys. An operation is recorded as ended before
- * its caller learns of it, so that whatever the caller does next begins later. Safe for use by any thread.
+ * A client that delegates to another and records the operations on single keys. The completion is recorded before the
+ * caller sees it, so that the caller's next operation begins later in the history. Safe for use by any thread.
  */
 final class RecordingClient implements RingKvClient {
     private final RingKvClient client;
@@ -83,7 +83,7 @@ final class RecordingClient implements RingKvClient {
                         (key, read) -> ok(read, value(result.entries().get(key)))));
     }
 
-    /** Others may return what is old, which is no fault. */
+    /** Weaker consistency levels may legitimately return stale values. */
     private static boolean isRecorded(ReadOptions options) {
         return options.consistency() == Consistency.LINEARIZABLE && !options.metadataOnly();
     }
@@ -128,8 +128,7 @@ final class RecordingClient implements RingKvClient {
     private CompletableFuture<CompareAndSetResult> conditional(
             Bytes key, Expectation expectation, Datum next, Supplier<CompletableFuture<CompareAndSetResult>> call) {
         if (expectation instanceof Expectation.HasRevision) {
-            // Histories have no revisions. That it was the right one is not judged; what was written, or found instead,
-            // is.
+            // Histories have no revisions, so the comparison is not checked; the value written or found is.
             OpenOperation write = recorder.begin(next == Datum.nothing() ? Function.DELETE : Function.WRITE, key, next);
             return watch(List.of(write), call, result -> {
                 if (result.applied()) {

@@ -1,2 +1,2 @@
-/** Records what the clients of a user's test do, and judges it. */
+/** Records the operations of clients in a user's test and checks that they are linearizable. */
 package io.ringkv.testing.record;

@@ -28,7 +28,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A store that lies is found out, and one that does not is left alone, whatever became of its answers. */
+/** A store that returns wrong results is detected, and a correct one passes even if replies are lost. */
 final class HistoryRecorderTest {
     private static final ShardId SHARD = new ShardId(1);
     private static final Bytes KEY = Bytes.utf8("a");
@@ -105,7 +105,7 @@ final class HistoryRecorderTest {
         assertThatThrownBy(() -> put("new")).isInstanceOf(RingKvException.class);
         blocking.get(KEY);
 
-        assertThatThrownBy(recorder::assertLinearizable).hasMessageContaining("nobody had written that value");
+        assertThatThrownBy(recorder::assertLinearizable).hasMessageContaining("no operation had written that value");
     }
 
     @Test
@@ -130,26 +130,36 @@ final class HistoryRecorderTest {
         assertThat(open).isNotDone();
     }
 
-    /** What several tests share: each is judged by what it has added. */
+    /** When tests share a recorder, each is checked on the operations that it added. */
     @Test
-    void judgesWhatIsNewTogetherWithWhatWasBeforeAndAccusesAKeyOnce() {
+    void checksNewOperationsWithEarlierOnesAndReportsAKeyOnce() {
         willAnswer(written());
         put("old");
-        recorder.assertNewsLinearizable();
+        recorder.assertNewOperationsLinearizable();
 
         willAnswer(found("old"));
         blocking.get(KEY);
-        recorder.assertNewsLinearizable();
+        recorder.assertNewOperationsLinearizable();
 
         willAnswer(found("other"));
         blocking.get(KEY);
-        assertThatThrownBy(recorder::assertNewsLinearizable).hasMessageContaining("read a -> ok other");
+        assertThatThrownBy(recorder::assertNewOperationsLinearizable).hasMessageContaining("read a -> ok other");
 
         // One that records nothing, and one that goes on with the same key.
-        recorder.assertNewsLinearizable();
+        recorder.assertNewOperationsLinearizable();
         willAnswer(found("old"));
         blocking.get(KEY);
-        recorder.assertNewsLinearizable();
+        recorder.assertNewOperationsLinearizable();
+    }
+
+    @Test
+    @SuppressWarnings("deprecation")
+    void theFormerNameChecksTheSameOperations() {
+        willAnswer(found("never written"));
+        blocking.get(KEY);
+
+        assertThatThrownBy(recorder::assertNewsLinearizable).hasMessageContaining("read a -> ok never written");
+        assertThatCode(recorder::assertNewOperationsLinearizable).doesNotThrowAnyException();
     }
 
     @Test
@@ -159,7 +169,7 @@ final class HistoryRecorderTest {
         put("old");
         blocking.batch(Batch.builder().put(KEY, Bytes.utf8("new")).build());
 
-        assertThatCode(recorder::assertNewsLinearizable).doesNotThrowAnyException();
+        assertThatCode(recorder::assertNewOperationsLinearizable).doesNotThrowAnyException();
         assertThatThrownBy(recorder::assertLinearizable).hasMessageContaining("Nothing was recorded");
     }
 

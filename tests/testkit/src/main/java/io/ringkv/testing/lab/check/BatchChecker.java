@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Atomicity of batches. All keys of a group are always written together, with the same value: a read of the group that
- * finds two different values has seen half a batch. Each group must besides be linearizable as if it were one register.
+ * Checks that batches are atomic. All keys of a group are always written together with the same value, so a read of the
+ * group that finds two different values has seen half a batch. Each group must also be linearizable as if it were one
+ * register.
  */
 public final class BatchChecker implements Checker {
     @Override

@@ -5,18 +5,18 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What one checker found in a history. Immutable.
+ * The result of one checker for one history. Immutable.
  *
- * @param subject what it looked at
- * @param verdict what it found
- * @param sentence the finding in words, with numbers
- * @param operations how many operations it looked at
- * @param unknown how many of these had an unknown outcome
- * @param violations broken promises; the first ones if there are many
+ * @param subject the kind of operations that were checked
+ * @param verdict the verdict
+ * @param sentence a human-readable summary, with counts
+ * @param operations number of operations checked
+ * @param unknown how many of them had an unknown outcome
+ * @param violations the first {@link #MAX_VIOLATIONS} violations
  */
 public record CheckResult(
         Subject subject, Verdict verdict, String sentence, long operations, long unknown, List<Violation> violations) {
-    /** Most violations that are kept. */
+    /** Maximum number of violations that a result keeps. */
     public static final int MAX_VIOLATIONS = 10;
 
     /** Copies the list. */

@@ -2,9 +2,12 @@ package io.ringkv.testing.lab.check;
 
 import io.ringkv.testing.lab.history.History;
 
-/** Looks for broken promises of one kind. A pure function; it says UNKNOWN rather than OK when it is not sure. */
+/**
+ * Checks a history for violations of one kind of guarantee. A pure function; it returns UNKNOWN, never OK, when it
+ * cannot decide.
+ */
 @FunctionalInterface
 public interface Checker {
-    /** Looks at the operations it knows and leaves the others alone. */
+    /** Checks the operations of this checker's subject and ignores the others. */
     CheckResult check(History history);
 }

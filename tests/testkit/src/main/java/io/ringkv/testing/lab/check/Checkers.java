@@ -6,13 +6,13 @@ import io.ringkv.testing.lab.history.Subject;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Gives each kind of operation in a history to its checker. */
+/** Runs the matching checker for each kind of operation in a history. */
 public final class Checkers {
     private Checkers() {}
 
     /**
-     * One result for each kind of operation that occurs, in the order of {@link Subject}. Where no change was acknowledged it
-     * is UNKNOWN at best.
+     * Returns one result for each kind of operation that occurs, in the order of {@link Subject}. If no write was
+     * acknowledged, the result is UNKNOWN at best.
      */
     public static List<CheckResult> check(History history) {
         List<CheckResult> results = new ArrayList<>();
@@ -36,7 +36,7 @@ public final class Checkers {
         return result.verdict() == Verdict.OK && !isAnythingChanged(subject, history) ? empty(result) : result;
     }
 
-    /** What the store said of these operations is a broken promise in itself. */
+    /** A self-contradictory reply is a violation in itself. */
     private static CheckResult contradicted(CheckResult result, List<Operation> contradictions) {
         List<Violation> violations = new ArrayList<>();
         for (Operation operation : contradictions) {
@@ -60,18 +60,18 @@ public final class Checkers {
                         && !operation.function().isRead());
     }
 
-    /** A store that refuses every change loses none. */
+    /** A store that refuses every write cannot lose one, so the history proves nothing. */
     private static CheckResult empty(CheckResult result) {
         return new CheckResult(
                 result.subject(),
                 Verdict.UNKNOWN,
-                "no change was acknowledged, so nothing could be lost; " + result.sentence(),
+                "no write was acknowledged, so nothing could be lost; " + result.sentence(),
                 result.operations(),
                 result.unknown(),
                 List.of());
     }
 
-    /** The checker for a kind of operation. */
+    /** Returns the checker for a kind of operation. */
     public static Checker of(Subject subject) {
         return switch (subject) {
             case REGISTER -> new RegisterChecker();
@@ -82,7 +82,7 @@ public final class Checkers {
         };
     }
 
-    /** The gravest of the verdicts; UNKNOWN if there is none, because nothing was checked. */
+    /** Returns the most severe of the verdicts, or UNKNOWN if the list is empty. */
     public static Verdict verdict(List<CheckResult> results) {
         return results.stream().map(CheckResult::verdict).reduce(Verdict::and).orElse(Verdict.UNKNOWN);
     }

@@ -10,9 +10,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /**
- * Ways in which the past can have happened: state, open operations that have taken effect already, and unknown ones that
- * were used up. Of two that differ only in what was used up, one that used less replaces the other: whatever the other
- * can still explain, it can too. Used by one thread.
+ * A set of configurations of the linearizability search. A configuration is one possible linearization of the past: the
+ * register's state, the open operations that have already taken effect, and the operations of unknown outcome that were
+ * used up. If two differ only in what they used up, the one that used less replaces the other, because it can explain
+ * everything that the other can. Used by one thread.
  */
 final class Configurations {
     private final Map<Place, List<Consumed>> byPlace = new LinkedHashMap<>();
@@ -27,7 +28,7 @@ final class Configurations {
     record Place(long state, long effective) {}
 
     /**
-     * One way.
+     * One possible linearization of the past.
      *
      * @param state the state
      * @param effective open operations that have taken effect
@@ -35,7 +36,7 @@ final class Configurations {
      */
     record Configuration(long state, long effective, Consumed consumed) {}
 
-    /** Adds one unless it is there, or a better one; returns whether it was added. */
+    /** Adds a configuration unless an equal or better one is present; returns whether it was added. */
     boolean add(Configuration added) {
         List<Consumed> known =
                 byPlace.computeIfAbsent(new Place(added.state(), added.effective()), place -> new ArrayList<>(1));
@@ -68,8 +69,8 @@ final class Configurations {
     }
 
     /**
-     * So many of them, those that used up least: first one of each place, then a second, and so on. Which place is the right
-     * one shows later, and a search that has given it up has to start again.
+     * Returns up to {@code most} configurations, preferring those that used up least: first one of each place, then a
+     * second, and so on. The right place shows only later, and a search that has dropped it must start again.
      */
     Configurations best(int most) {
         List<Ranked> all = new ArrayList<>();
@@ -87,7 +88,7 @@ final class Configurations {
         return best;
     }
 
-    /** A way, and how many of the same place used up less. */
+    /** A configuration, and how many of the same place used up less. */
     private record Ranked(int rank, Configuration way) {}
 
     /** The states that occur. */

@@ -3,8 +3,8 @@ package io.ringkv.testing.lab.check;
 import java.util.Arrays;
 
 /**
- * How many operations of unknown outcome have been assumed to have taken effect, by class of equal operations. Immutable.
- * The less, the better: those that are left can still explain something.
+ * Counts the operations of unknown outcome that are assumed to have taken effect, per class of equal operations.
+ * Immutable. Lower counts are better, because the remaining operations can still explain later results.
  */
 final class Consumed {
     static final Consumed NONE = new Consumed(new int[0]);

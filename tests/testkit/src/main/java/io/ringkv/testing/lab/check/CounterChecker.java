@@ -14,10 +14,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counters to which only positive numbers are added. Every sum that was answered lies between what was acknowledged before
- * its operation began (with its own part) and what had been called before its end; no two additions got the same sum; sums
- * rise in real time, and an addition adds to what was seen before it; and the last read is exact, but for additions of unknown
- * outcome.
+ * Checks counters to which only positive numbers are added. Every returned sum must lie between the total acknowledged
+ * before its operation began (plus its own delta) and the total invoked before it ended. No two additions may return
+ * the same sum. Sums must rise in real time, and an addition must add to what was seen before it. The final read must
+ * be exact, except for additions of unknown outcome.
  */
 public final class CounterChecker implements Checker {
     private final List<Violation> violations = new ArrayList<>();
@@ -58,7 +58,7 @@ public final class CounterChecker implements Checker {
                 .filter(operation -> operation.function() == Function.COUNT && operation.mayHaveHappened())
                 .toList();
         if (additions.stream().anyMatch(addition -> delta(addition) <= 0)) {
-            doubts.add(key + " was added a number that is not positive");
+            doubts.add(key + " was incremented by a number that is not positive");
             return;
         }
         List<Operation> answered = operations.stream()
@@ -67,7 +67,8 @@ public final class CounterChecker implements Checker {
         operations.stream()
                 .filter(operation ->
                         operation.isOk() && operation.output() != Datum.nothing() && sum(operation) == null)
-                .forEach(operation -> report(key, operation + ": that is no sum", List.of(), operation, List.of()));
+                .forEach(operation ->
+                        report(key, operation + ": the result is not a number", List.of(), operation, List.of()));
         checkBounds(key, additions, answered);
         checkDistinct(key, answered);
         checkRising(key, answered);
@@ -116,7 +117,8 @@ public final class CounterChecker implements Checker {
             if (sum < low || sum > called) {
                 report(
                         key,
-                        operation + ": " + (sum < low ? "something acknowledged is missing" : "something counts twice"),
+                        operation + ": "
+                                + (sum < low ? "an acknowledged addition is missing" : "an addition was counted twice"),
                         List.of(),
                         operation,
                         List.of(low + " to " + called));
@@ -132,7 +134,7 @@ public final class CounterChecker implements Checker {
                 if (other != null) {
                     report(
                             key,
-                            "two additions got the sum " + operation.output(),
+                            "two additions returned the sum " + operation.output(),
                             List.of(other),
                             operation,
                             List.of());
@@ -156,7 +158,7 @@ public final class CounterChecker implements Checker {
             if (highest != null && before < number(sum(highest))) {
                 report(
                         key,
-                        operation + ": a greater sum had been answered before",
+                        operation + ": an earlier operation had returned a greater sum",
                         List.of(highest),
                         operation,
                         List.of());
@@ -172,7 +174,7 @@ public final class CounterChecker implements Checker {
         }
     }
 
-    /** The sum that was answered; a counter that does not exist is 0. Null if the answer is no number. */
+    /** The returned sum; a counter that does not exist is 0. Null if the result is not a number. */
     private static @Nullable Long sum(Operation operation) {
         if (operation.output() == Datum.nothing()) {
             return operation.function() == Function.TOTAL ? 0L : null;

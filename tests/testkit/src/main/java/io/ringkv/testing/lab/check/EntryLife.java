@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 
-/** When one entry of a scan can have been there. Immutable. */
+/** Determines when one scanned entry must have been present or absent. Immutable. */
 final class EntryLife {
     private static final int NEARBY = 10;
 
@@ -43,7 +43,7 @@ final class EntryLife {
         return insertions < 0 || insertions < lastRemoval;
     }
 
-    /** The last changes before the end of the scan, for people. */
+    /** The last changes before the end of the scan, for the report. */
     List<Operation> nearby(Operation scan) {
         List<Operation> earlier =
                 changes.stream().filter(change -> !scan.precedes(change)).toList();

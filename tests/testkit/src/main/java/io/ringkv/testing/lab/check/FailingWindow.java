@@ -10,8 +10,8 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Cuts a few operations out of a history that is not linearizable which cannot be ordered by themselves, whatever the
- * register held before, so that a person sees what is wrong. The verdict never depends on it. Used by one thread.
+ * Extracts a small counterexample from a history that is not linearizable: a few operations that cannot be ordered,
+ * whatever the register held before. It only explains the verdict and never affects it. Used by one thread.
  */
 final class FailingWindow {
     private static final int MOST_STEPS = 512;
@@ -37,7 +37,7 @@ final class FailingWindow {
                 .toList();
         List<String> possible = possible(finding.possible());
         if (isInvented(culprit, before)) {
-            return violation(culprit, overlapping(culprit, before), "nobody had written that value", possible);
+            return violation(culprit, overlapping(culprit, before), "no operation had written that value", possible);
         }
         for (int size = 1; size <= MOST_STEPS; size *= 2) {
             List<RegisterStep> window = lastSteps(before, culprit, size);
@@ -51,7 +51,7 @@ final class FailingWindow {
         return violation(
                 culprit,
                 lastSteps(before, culprit, FALLBACK_STEPS),
-                "no order since the beginning explains it",
+                "no order of the whole history explains it",
                 possible);
     }
 
@@ -110,7 +110,7 @@ final class FailingWindow {
         return RegisterSearch.isImpossible(window, states, limits);
     }
 
-    /** Without the reads, and then the changes nobody saw, that are not needed for the contradiction. */
+    /** Removes the reads that are not needed for the contradiction. */
     private List<RegisterStep> shrunk(List<RegisterStep> window, RegisterStep culprit) {
         List<RegisterStep> left = new ArrayList<>(window);
         int tries = 0;

@@ -4,8 +4,9 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Which values anybody will still ask for. A value is dead once all operations that demand or exclude it, or what
- * increments of unknown outcome can make of it, have returned; all dead values are one state. Used by one thread.
+ * Tracks which register values a later operation can still depend on. A value is dead once all operations have returned
+ * that require or exclude it, or any value that increments of unknown outcome can turn it into. All dead values count
+ * as one state. Used by one thread.
  */
 final class Liveness {
     /** Value -> place of the last outcome of an operation that asks for it. */
@@ -16,7 +17,7 @@ final class Liveness {
 
     private long decrease;
 
-    /** One adds so much that nobody can say what it makes of a value. */
+    /** Whether an increment is so large that its results cannot be bounded. */
     private boolean isBoundless;
 
     Liveness(List<RegisterStep> steps) {
@@ -51,23 +52,23 @@ final class Liveness {
         return isDead(state) ? RegisterStep.UNSEEN : state;
     }
 
-    /** Whether nobody will ask for what this step asks for, once it has returned. */
+    /** Whether this step is the last one that depends on its value. */
     boolean isLastUse(RegisterStep step) {
         Integer last = step.asksForState() ? lastUse.get(step.demanded()) : null;
         return step.demanded() != RegisterStep.ABSENT && last != null && last == step.completed();
     }
 
-    /** From now on nobody asks for the value. */
+    /** Marks a value as no longer needed by any operation. */
     void forget(long state) {
         lastUse.remove(state);
     }
 
-    /** The smallest value that increments can make this one of. */
+    /** The smallest value that increments can turn into this one. */
     long lowestBefore(long state) {
         return ValueTable.isNumber(state) ? isBoundless ? Long.MIN_VALUE : state - increase : state;
     }
 
-    /** The greatest value that increments can make this one of. */
+    /** The greatest value that increments can turn into this one. */
     long highestBefore(long state) {
         return ValueTable.isNumber(state) ? isBoundless ? Long.MAX_VALUE : state + decrease : state;
     }

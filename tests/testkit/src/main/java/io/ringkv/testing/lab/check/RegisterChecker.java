@@ -9,13 +9,14 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Linearizability of registers with read, write, cas, delete and increment, each key for itself: a history is linearizable
- * if and only if it is so for every key (M. Herlihy and J. Wing, 1990). Refused conditions count as reads.
+ * Checks the linearizability of registers with read, write, cas, delete and increment. Each key is checked separately,
+ * because a history is linearizable if and only if it is linearizable for every key (M. Herlihy and J. Wing, 1990). A
+ * failed comparison counts as a read.
  */
 public final class RegisterChecker implements Checker {
     private final RegisterSearch.Limits limits;
 
-    /** A checker with the usual limits of memory and work. */
+    /** Creates a checker with the default limits on memory and work. */
     public RegisterChecker() {
         this(RegisterSearch.Limits.DEFAULT);
     }

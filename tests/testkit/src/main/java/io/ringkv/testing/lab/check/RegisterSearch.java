@@ -12,40 +12,39 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether the operations on one register can be put into an order that respects real time and explains every
- * answer. The just-in-time linearization of G. Lowe (Testing for linearizability, 2017), a child of that of Wing and Gong:
- * events are taken in their order, with the set of all ways in which the past can have happened; an operation is made to
- * take effect no later than at its return, and what others it needs before it then too.
+ * result. It implements G. Lowe's just-in-time linearization (Testing for linearizability, 2017), which derives from
+ * the algorithm of Wing and Gong. Events are processed in order, keeping the set of all {@link Configurations} (called
+ * "ways" below). An operation takes effect no later than at its return, after any others that it needs.
  *
- * <p>What keeps the set small, without changing the answer:
+ * <p>These rules keep the set small without changing the result:
  *
  * <ul>
- *   <li>An open operation that changes nothing takes effect as soon as the state allows it: it never hurts.
- *   <li>Operations of unknown outcome take effect only where something is not possible without them, see
- *       {@link UnknownSteps}.
- *   <li>Of two ways that differ only in the unknown operations they used up, the one that used less is kept.
- *   <li>Values that nobody will ask for any more are one state; writes of such values with unknown outcome are one class,
- *       of which only the number counts. So thousands of unknown outcomes cost next to nothing.
+ *   <li>An open operation that changes nothing takes effect as soon as the state allows it.
+ *   <li>Operations of unknown outcome take effect only where another operation needs them; see {@link UnknownSteps}.
+ *   <li>Of two configurations that differ only in the unknown operations used up, the one that used less is kept.
+ *   <li>Values that no later operation depends on are one state. Writes of such values with unknown outcome are one
+ *       class, of which only the count matters. Thousands of unknown outcomes therefore cost almost nothing.
  * </ul>
  *
- * <p>When the set or the work grows over its limit the search gives up. Used once, by one thread; {@link #decide} runs as
- * many as it takes.
+ * <p>The search gives up when the set or the work exceeds its limit. Used once, by one thread; {@link #decide} runs as
+ * many searches as it needs.
  */
 final class RegisterSearch {
     /** How exact a search is. */
     private enum Mode {
-        /** Looks at a few of many equal possibilities. An order that it finds is one. */
-        HASTY,
-        /** Lets unknown operations take effect again and again. If there is no order even so, there is none. */
-        GENEROUS,
-        /** Right, and sometimes slow. */
+        /** Tries only a few of many equivalent options. An order that it finds is valid. */
+        FAST,
+        /** Lets operations of unknown outcome take effect repeatedly. If it finds no order, none exists. */
+        RELAXED,
+        /** Exact, and sometimes slow. */
         EXACT
     }
 
     /**
      * How much the search may cost.
      *
-     * @param configurations most ways of the past kept at a time; about 150 bytes each
-     * @param work most transitions tried in all
+     * @param configurations maximum number of configurations kept at a time; about 150 bytes each
+     * @param work maximum number of transitions tried in total
      */
     record Limits(int configurations, long work) {
         static final Limits DEFAULT = new Limits(100_000, 30_000_000);
@@ -68,18 +67,18 @@ final class RegisterSearch {
     }
 
     private static final int MAX_OPEN = Long.SIZE;
-    private static final int HASTY_OPTIONS = 3;
-    private static final int HASTY_WAYS = 64;
-    private static final int HASTY_PART = 4;
-    /** Ten times what it takes as a rule, so that long histories get their share. */
-    private static final long HASTY_WORK_PER_STEP = 1_000;
+    private static final int FAST_OPTIONS = 3;
+    private static final int FAST_WAYS = 64;
+    private static final int FAST_PART = 4;
+    /** Ten times the usual need, so that long histories get a proportional budget. */
+    private static final long FAST_WORK_PER_STEP = 1_000;
 
     private final List<RegisterStep> steps;
     private final Collection<Long> initialStates;
     private final Limits limits;
     private final Liveness live;
     private final UnknownSteps unknown;
-    private final boolean generous;
+    private final boolean relaxed;
     private final int waysMax;
     private final @Nullable RegisterStep[] open = new RegisterStep[MAX_OPEN];
     private long openBits;
@@ -91,9 +90,9 @@ final class RegisterSearch {
         this.initialStates = initialStates;
         this.limits = limits;
         this.live = new Liveness(steps);
-        this.generous = mode == Mode.GENEROUS;
-        this.waysMax = mode == Mode.HASTY ? HASTY_WAYS : Integer.MAX_VALUE;
-        this.unknown = new UnknownSteps(mode == Mode.GENEROUS, mode == Mode.HASTY ? HASTY_OPTIONS : Integer.MAX_VALUE);
+        this.relaxed = mode == Mode.RELAXED;
+        this.waysMax = mode == Mode.FAST ? FAST_WAYS : Integer.MAX_VALUE;
+        this.unknown = new UnknownSteps(mode == Mode.RELAXED, mode == Mode.FAST ? FAST_OPTIONS : Integer.MAX_VALUE);
     }
 
     /**
@@ -103,22 +102,22 @@ final class RegisterSearch {
      * @param initialStates in any of which the register may have been before
      */
     static Finding decide(List<RegisterStep> steps, Collection<Long> initialStates, Limits limits) {
-        long work = Math.max(limits.work() / HASTY_PART, Math.min(limits.work(), HASTY_WORK_PER_STEP * steps.size()));
-        Limits few = new Limits(Math.max(1, limits.configurations() / HASTY_PART), work);
-        Finding hasty = new RegisterSearch(steps, initialStates, few, Mode.HASTY).run();
-        if (hasty.isLinearizable()) {
-            return hasty;
+        long work = Math.max(limits.work() / FAST_PART, Math.min(limits.work(), FAST_WORK_PER_STEP * steps.size()));
+        Limits few = new Limits(Math.max(1, limits.configurations() / FAST_PART), work);
+        Finding fast = new RegisterSearch(steps, initialStates, few, Mode.FAST).run();
+        if (fast.isLinearizable()) {
+            return fast;
         }
-        Finding generous = new RegisterSearch(steps, initialStates, limits, Mode.GENEROUS).run();
-        if (generous.culprit() != null) {
-            return generous;
+        Finding relaxed = new RegisterSearch(steps, initialStates, limits, Mode.RELAXED).run();
+        if (relaxed.culprit() != null) {
+            return relaxed;
         }
         return new RegisterSearch(steps, initialStates, limits, Mode.EXACT).run();
     }
 
     /** Whether it is certain, and quickly seen, that no order exists. */
     static boolean isImpossible(List<RegisterStep> steps, Collection<Long> initialStates, Limits limits) {
-        return new RegisterSearch(steps, initialStates, limits, Mode.GENEROUS)
+        return new RegisterSearch(steps, initialStates, limits, Mode.RELAXED)
                         .run()
                         .culprit()
                 != null;
@@ -196,10 +195,10 @@ final class RegisterSearch {
                 }
             }
             if (seen.size() + after.size() > limits.configurations()) {
-                return gaveUp("more than " + limits.configurations() + " ways in which the past can have happened");
+                return gaveUp("more than " + limits.configurations() + " candidate linearizations");
             }
             if (work > limits.work()) {
-                return gaveUp("more than " + limits.work() + " steps of search");
+                return gaveUp("more than " + limits.work() + " search steps");
             }
         }
         if (after.isEmpty()) {
@@ -236,7 +235,7 @@ final class RegisterSearch {
             work++;
             if (step.after(way.state()) != RegisterStep.IMPOSSIBLE) {
                 successors.add(after(step, slot, way.state(), way.effective(), way.consumed()));
-            } else if (generous && !step.asksForOneState()) {
+            } else if (relaxed && !step.asksForOneState()) {
                 // Any change will do, and whichever it was can be used again: as good as none, if there is one.
                 if (unknown.canChange(way.state())) {
                     long state = step.isPassive() ? way.state() : RegisterStep.ABSENT;

@@ -3,15 +3,15 @@ package io.ringkv.testing.lab.check;
 import io.ringkv.testing.lab.history.Operation;
 
 /**
- * What an operation demands of a register and does to it. States are numbers: values that are whole decimal numbers stand
- * for themselves, other texts have numbers from {@link ValueTable}, and a few have a meaning of their own.
+ * The precondition and effect of one operation on a register. States are numbers: decimal integers stand for
+ * themselves, other texts are numbered by {@link ValueTable}, and a few numbers have a special meaning.
  *
- * @param kind demand and effect
- * @param demanded the state it demands, or excludes
- * @param next the state it leaves, or the number it adds
- * @param invoked place of the call
- * @param completed place of the outcome; {@link Operation#NEVER} if it is unknown
- * @param operation what it was made from
+ * @param kind precondition and effect
+ * @param demanded the state that it requires, or excludes
+ * @param next the state that it leaves, or the number that it adds
+ * @param invoked position of the invocation
+ * @param completed position of the completion; {@link Operation#NEVER} if the outcome is unknown
+ * @param operation the operation that it was derived from
  */
 record RegisterStep(Kind kind, long demanded, long next, int invoked, int completed, Operation operation) {
     /** The state of a key that does not exist. */

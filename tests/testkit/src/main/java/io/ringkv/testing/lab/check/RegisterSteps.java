@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Translates the operations on one key. What changes nothing and says nothing is left out. Used by one thread. */
+/**
+ * Translates the operations on one key into {@link RegisterStep}s, omitting those that neither change nor observe the
+ * register. Used by one thread.
+ */
 final class RegisterSteps {
     private final ValueTable values;
 
@@ -98,7 +101,7 @@ final class RegisterSteps {
 
     private static Datum part(Datum pair, int index) {
         if (pair.items().size() != 2) {
-            throw new IllegalArgumentException("cas of " + pair + " (expected: what is expected, and what is new)");
+            throw new IllegalArgumentException("cas of " + pair + " (expected: the expected value and the new value)");
         }
         return pair.items().get(index);
     }
@@ -113,6 +116,6 @@ final class RegisterSteps {
     }
 
     private static IllegalArgumentException notOnRegisters(Operation operation) {
-        return new IllegalArgumentException(operation.function().text() + " is no function of registers");
+        return new IllegalArgumentException(operation.function().text() + " is not a register operation");
     }
 }

@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Scans while entries come and go. A scan returns every entry that was there from before its beginning until after its
- * end; none that was certainly not there at any moment of it; none twice; and all in the order of their bytes.
+ * Checks scans that run while entries are inserted and removed. A scan must return every entry that existed for its
+ * whole duration, no entry that was certainly absent for its whole duration, and no entry twice, all in byte order.
  */
 public final class ScanChecker implements Checker {
     private final List<Violation> violations = new ArrayList<>();
@@ -48,7 +48,7 @@ public final class ScanChecker implements Checker {
                 ? new CheckResult(
                         Subject.SCAN,
                         Verdict.OK,
-                        "nothing missed, nothing invented: " + counts,
+                        "no missing or phantom entries: " + counts,
                         operations,
                         unknown,
                         List.of())
@@ -105,10 +105,10 @@ public final class ScanChecker implements Checker {
         lives.forEach((entry, life) -> {
             if (found.contains(entry)) {
                 if (life.isAbsentThroughout(scan)) {
-                    report(key, entry + " was returned though it was not there", life.nearby(scan), scan);
+                    report(key, entry + " was returned although it did not exist", life.nearby(scan), scan);
                 }
             } else if (life.isThereThroughout(scan)) {
-                report(key, entry + " was there throughout, and missed", life.nearby(scan), scan);
+                report(key, entry + " existed during the whole scan but was not returned", life.nearby(scan), scan);
             }
         });
     }

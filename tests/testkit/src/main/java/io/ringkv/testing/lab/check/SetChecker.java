@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Sets of unique elements that are only added to. A read holds every element whose addition was acknowledged before the
- * read began, or that an earlier read held; none whose addition failed or had not begun; and none twice.
+ * Checks grow-only sets of unique elements. A read must contain every element that was acknowledged before the read
+ * began or that an earlier read contained, no element whose addition failed or had not begun, and no element twice.
  */
 public final class SetChecker implements Checker {
     private final List<Violation> violations = new ArrayList<>();
@@ -38,7 +38,7 @@ public final class SetChecker implements Checker {
             }
         }
         String counts = acknowledged + " additions acknowledged, " + unknown + " operations of unknown outcome, "
-                + unknownAdded + " such additions found";
+                + unknownAdded + " additions of unknown outcome found";
         if (!violations.isEmpty()) {
             return new CheckResult(
                     Subject.SET,
@@ -121,9 +121,9 @@ public final class SetChecker implements Checker {
     private void checkMissing(
             String key, Operation read, Operation addition, @org.jspecify.annotations.Nullable Operation seenBy) {
         if (addition.isOk() && addition.precedes(read)) {
-            report(key, addition.input() + " was acknowledged, and is lost", List.of(addition), read);
+            report(key, addition.input() + " was acknowledged but is lost", List.of(addition), read);
         } else if (seenBy != null && seenBy.precedes(read)) {
-            report(key, addition.input() + " was read before, and is lost", List.of(addition, seenBy), read);
+            report(key, addition.input() + " was seen by an earlier read but is lost", List.of(addition, seenBy), read);
         }
     }
 

@@ -10,14 +10,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operations of unknown outcome that were called so far, in classes of equal ones: any of a class does the same, and none
- * ever returns, so only their number matters.
+ * Groups the operations of unknown outcome invoked so far into classes of equal operations. All members of a class have
+ * the same effect and none ever returns, so only their number matters.
  *
  * <p>They are made to take effect only right before an operation that is not possible without them. That loses nothing:
  * one that the next operation does not need can as well take effect after it, or never. Used by one thread.
  */
 final class UnknownSteps {
-    /** Class of all writes of values that nobody will ask for. */
+    /** The class of all writes of values that no operation depends on. */
     static final int UNSEEN_WRITES = 0;
 
     private static final int LARGEST_SEARCH = 10_000;
@@ -106,7 +106,7 @@ final class UnknownSteps {
     }
 
     /**
-     * Nobody asks for a value any more: writes of what has died by that become unseen ones.
+     * Called when no operation depends on a value any more: writes of values that are now dead become unseen writes.
      *
      * @return the classes that have become part of {@link #UNSEEN_WRITES}
      */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Gives the values of one key numbers, so that states compare quickly. Used by one thread. */
+/** Maps the values of one key to numbers, so that states can be compared quickly. Used by one thread. */
 final class ValueTable {
     /** Numbers below stand for texts; decimal values that small count as texts. */
     private static final long SMALLEST_NUMBER = Long.MIN_VALUE + (1L << 40);
@@ -55,7 +55,7 @@ final class ValueTable {
         }
     }
 
-    /** A state for people. */
+    /** Returns a human-readable form of a state. */
     String describe(long state) {
         if (state == RegisterStep.ABSENT) {
             return "absent";

@@ -2,16 +2,16 @@ package io.ringkv.testing.lab.check;
 
 import java.util.Locale;
 
-/** What a checker has found. */
+/** The verdict of a checker. */
 public enum Verdict {
-    /** Every promise was kept, in all that was recorded. */
+    /** The recorded history violates no guarantee. */
     OK,
-    /** Nobody knows: the checker gave up, or there was nothing to check. */
+    /** Undecided: the checker gave up, or there was nothing to check. */
     UNKNOWN,
-    /** A promise was broken, and here is the proof. */
+    /** A guarantee was violated; the result contains the proof. */
     VIOLATED;
 
-    /** The graver of the two. */
+    /** Returns the more severe of the two verdicts. */
     public Verdict and(Verdict other) {
         return compareTo(other) >= 0 ? this : other;
     }

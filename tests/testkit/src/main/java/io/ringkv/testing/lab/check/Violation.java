@@ -7,13 +7,13 @@ import java.util.Locale;
 import java.util.Objects;
 
 /**
- * A broken promise, with its proof. Immutable.
+ * A violated guarantee, with its proof. Immutable.
  *
- * @param key what it happened to; empty if there is only one thing
- * @param sentence what is wrong, for people
- * @param window the operations that prove it, in the order of their calls
- * @param culprit the operation that nothing explains
- * @param possible what would have been possible instead, for people; empty if that cannot be listed
+ * @param key the affected key; empty if the history has no keys
+ * @param sentence a human-readable description
+ * @param window the operations that prove it, in order of invocation
+ * @param culprit the operation whose result cannot be explained
+ * @param possible the results that would have been valid, human-readable; empty if they cannot be listed
  */
 public record Violation(String key, String sentence, List<Operation> window, Operation culprit, List<String> possible) {
     private static final int SHOWN_OPERATIONS = 20;
@@ -27,16 +27,16 @@ public record Violation(String key, String sentence, List<Operation> window, Ope
         possible = List.copyOf(possible);
     }
 
-    /** For people: the sentence, and the last operations that prove it, with their times. */
+    /** Returns a human-readable report: the description, then the last operations of the proof with their times. */
     public List<String> lines() {
         List<String> lines = new ArrayList<>();
         lines.add("VIOLATION " + sentence);
         if (!possible.isEmpty()) {
-            lines.add("  possible then: " + String.join(", ", possible));
+            lines.add("  possible values: " + String.join(", ", possible));
         }
         int skipped = Math.max(0, window.size() - SHOWN_OPERATIONS);
         if (skipped > 0) {
-            lines.add("  (" + skipped + " more operations before)");
+            lines.add("  (" + skipped + " earlier operations omitted)");
         }
         for (Operation operation : window.subList(skipped, window.size())) {
             lines.add(String.format(

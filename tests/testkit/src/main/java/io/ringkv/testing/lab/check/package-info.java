@@ -1,2 +1,2 @@
-/** Finds out from a history whether the store kept its promises. Pure. */
+/** Checkers that decide whether a history satisfies the store's guarantees. Pure: no I/O, clocks or threads. */
 package io.ringkv.testing.lab.check;

@@ -5,8 +5,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the names of functions in a file mean. Those of the lab have one meaning each; Jepsen's {@code read} and
- * {@code add} depend on the test.
+ * Selects the meaning of function names in a history file. The lab's own names are unambiguous, but Jepsen's
+ * {@code read} and {@code add} depend on the workload.
  */
 public enum Dialect {
     /** The lab's own names; Jepsen's registers use the same. */
@@ -31,7 +31,7 @@ public enum Dialect {
         };
     }
 
-    /** Whether the outcome of a function says again what was added, and not what has become of it. */
+    /** Whether the completion of a function repeats its input instead of giving the result. */
     boolean repeatsInput(String name) {
         return this == COUNTER && name.equals("add");
     }

@@ -2,7 +2,7 @@ package io.ringkv.testing.lab.file;
 
 import java.io.IOException;
 
-/** The text is no EDN. */
+/** Thrown when a text is not valid EDN. */
 final class EdnException extends IOException {
     private static final long serialVersionUID = 1L;
 

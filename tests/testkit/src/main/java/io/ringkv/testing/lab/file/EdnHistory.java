@@ -29,7 +29,7 @@ final class EdnHistory implements HistorySource {
             return null;
         }
         if (!(form instanceof Map<?, ?> map)) {
-            throw new EdnException("an event is no map");
+            throw new EdnException("an event is not a map");
         }
         return new RawEvent(
                 field(map, "process"),

@@ -11,9 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads EDN (extensible data notation) form by form, without holding more than one. Whole numbers are {@link Long} or
- * {@link BigInteger}; lists, vectors and sets are {@link List}; keywords are {@link EdnKeyword}; other atoms are text; a
- * tagged form is the form itself. Used by one thread.
+ * Reads EDN (extensible data notation) one form at a time. Whole numbers are {@link Long} or {@link BigInteger}; lists,
+ * vectors and sets are {@link List}; keywords are {@link EdnKeyword}; other atoms are text; a tagged form is the form
+ * itself. Used by one thread.
  */
 final class EdnReader {
     /** End of input, where a form may begin. */
@@ -42,7 +42,7 @@ final class EdnReader {
     /**
      * The next form; {@link #END} if there is none.
      *
-     * @throws EdnException if the text is no EDN
+     * @throws EdnException if the text is not valid EDN
      */
     @Nullable
     Object next() throws IOException {
@@ -84,7 +84,7 @@ final class EdnReader {
 
     private @Nullable Object form(int depth) throws IOException {
         if (depth > MAX_DEPTH) {
-            throw broken("nested more than " + MAX_DEPTH + " deep");
+            throw broken("nesting is deeper than " + MAX_DEPTH + " levels");
         }
         int c = skipBlank();
         return switch (c) {
@@ -96,7 +96,7 @@ final class EdnReader {
             case '[' -> elements(']', depth);
             case '{' -> map(depth);
             case '#' -> dispatch(depth);
-            case ')', ']', '}' -> throw broken("'" + (char) c + "' closes nothing");
+            case ')', ']', '}' -> throw broken("'" + (char) c + "' has no opening bracket");
             default -> {
                 unread(c);
                 yield atom(token());
@@ -130,7 +130,7 @@ final class EdnReader {
             form = form(depth);
         }
         if (form == END) {
-            throw broken("the text ends in the middle");
+            throw broken("unexpected end of input");
         }
         return form;
     }
@@ -174,7 +174,7 @@ final class EdnReader {
         while (true) {
             int c = read();
             switch (c) {
-                case NO_CHARACTER -> throw broken("a string does not end");
+                case NO_CHARACTER -> throw broken("a string is not terminated");
                 case '"' -> {
                     return text.toString();
                 }
@@ -201,7 +201,7 @@ final class EdnReader {
                 for (int i = 0; i < 4; i++) {
                     int digit = read();
                     if (Character.digit(digit, 16) < 0) {
-                        throw broken("\\u wants four hexadecimal digits");
+                        throw broken("\\u needs four hexadecimal digits");
                     }
                     digits.append((char) digit);
                 }

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes a history apart into its events, in the order in which they happened. Unknown outcomes and faults have no place in
- * it and come by their times. Used by one thread.
+ * Iterates over the events of a history in the order in which they happened. Unknown outcomes and faults have no
+ * position in that order and are merged in by their timestamps. Used by one thread.
  */
 final class EventOrder {
     /**

@@ -15,8 +15,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the lines of a history file their meaning. Keys are either in a field of their own or the first of two parts of
- * the value, as in Jepsen's independent tests; the first operation shows which. Used by one thread.
+ * Builds a history from the lines of a history file. The key is either a separate field or, as in Jepsen's independent
+ * tests, the first element of the value; the first operation decides which. Used by one thread.
  */
 final class EventReader {
     private final Dialect dialect;
@@ -31,7 +31,7 @@ final class EventReader {
     /**
      * Adds the next line.
      *
-     * @throws IllegalArgumentException if it makes no sense, saying why
+     * @throws IllegalArgumentException if the line is invalid
      */
     void add(RawEvent raw) {
         long time = raw.timeNanos() < 0 ? nextTime : raw.timeNanos();
@@ -52,7 +52,8 @@ final class EventReader {
             }
             if (keyed) {
                 if (!(value instanceof List<?> pair) || pair.size() != 2) {
-                    throw new IllegalArgumentException("the value is no pair of key and value, as it was before");
+                    throw new IllegalArgumentException(
+                            "the value is not a [key value] pair, unlike those of earlier events");
                 }
                 key = String.valueOf(pair.get(0));
                 value = pair.get(1);
@@ -113,7 +114,7 @@ final class EventReader {
         return Datum.of(value.toString());
     }
 
-    /** What was done to the cluster is for people: maps become text, wherever they are. */
+    /** The value of a fault is only displayed, so maps at any depth become text. */
     private static Datum described(@Nullable Object value) {
         if (value instanceof List<?> list) {
             return Datum.of(list.stream().map(EventReader::described).toList());

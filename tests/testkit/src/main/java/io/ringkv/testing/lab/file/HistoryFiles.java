@@ -19,9 +19,9 @@ public final class HistoryFiles {
     private HistoryFiles() {}
 
     /**
-     * Reads a history, whatever its format.
+     * Reads a history in EDN or JSON lines; the format is detected from the content.
      *
-     * @throws RingKvException INPUT_MALFORMED, naming file and line
+     * @throws RingKvException INPUT_MALFORMED, with the file name and line number
      * @throws IOException if the file cannot be read
      */
     public static History read(Path file, Dialect dialect) throws IOException {
@@ -52,7 +52,8 @@ public final class HistoryFiles {
             String reason = e instanceof CharacterCodingException ? "it is not UTF-8" : String.valueOf(e.getMessage());
             throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)
                     .sentence(name + ", line " + (source == null ? 1 : source.line()) + ": " + reason)
-                    .advice("A history is Jepsen's EDN or JSON lines; for Jepsen's sets and counters say --workload.")
+                    .advice("A history must be in Jepsen's EDN format or in JSON lines. For Jepsen's set and counter "
+                            + "histories, pass --workload.")
                     .build();
         }
     }
@@ -78,7 +79,7 @@ public final class HistoryFiles {
         return false;
     }
 
-    /** Writes a history as Jepsen would: one map per line. */
+    /** Writes a history in Jepsen's EDN format, one map per line. */
     public static void writeEdn(History history, Path file) throws IOException {
         write(history, file, EdnLines::line);
     }

@@ -34,7 +34,7 @@ final class JsonHistory implements HistorySource {
 
     private static RawEvent event(String text) throws IOException {
         if (!(JsonReader.read(text) instanceof Map<?, ?> map)) {
-            throw new IOException("an event is no object");
+            throw new IOException("an event is not a JSON object");
         }
         return new RawEvent(
                 map.get("process"),

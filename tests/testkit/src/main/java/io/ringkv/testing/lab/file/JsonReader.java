@@ -11,16 +11,17 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads JSON. Depth is limited by the parser. Threading: stateless. */
+/** Parses JSON into maps and lists. The parser limits the nesting depth. Threading: stateless. */
 public final class JsonReader {
     private static final JsonFactory FACTORY = new JsonFactory();
 
     private JsonReader() {}
 
     /**
-     * The one value that a text holds: maps, lists, null, whole numbers of 64 bits as {@link Long}, and all else as text.
+     * Parses a text that holds one JSON value. Objects become maps, arrays become lists, 64-bit integers become
+     * {@link Long}, null stays null, and all other values become strings.
      *
-     * @throws IOException if it is no JSON, or more than one value
+     * @throws IOException if the text is not valid JSON or holds more than one value
      */
     public static @Nullable Object read(String text) throws IOException {
         try (JsonParser json = FACTORY.createParser(text)) {
@@ -38,7 +39,7 @@ public final class JsonReader {
     private static @Nullable Object tree(JsonParser json) throws IOException {
         JsonToken token = json.currentToken();
         if (token == null) {
-            throw new IOException("the text ends in the middle");
+            throw new IOException("unexpected end of input");
         }
         return switch (token) {
             case START_OBJECT -> {

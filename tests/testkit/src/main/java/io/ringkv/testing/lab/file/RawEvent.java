@@ -3,15 +3,15 @@ package io.ringkv.testing.lab.file;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of a history file, before anybody knows what it means.
+ * A parsed line of a history file that has not been interpreted yet.
  *
- * @param process a number, or who else did it
+ * @param process a process number, or a name such as {@code nemesis}
  * @param type invoke, ok, fail or info
- * @param function what
- * @param key what to, if the file says so in a field of its own
+ * @param function name of the function
+ * @param key the key, if the file has a separate field for it
  * @param value as {@link EdnReader} reads values
- * @param error why it failed
- * @param timeNanos when; negative if the file does not say
+ * @param error why the operation failed
+ * @param timeNanos the timestamp; negative if the file has none
  */
 record RawEvent(
         @Nullable Object process,

@@ -4,45 +4,45 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** What an operation was given, or has returned: nothing, a text, or several. Numbers are their decimal text. */
+/** The input or output of an operation: nothing, a text, or a list. Numbers are stored as decimal text. */
 public sealed interface Datum {
 
-    /** No value: a key that does not exist, an answer that says nothing. */
+    /** Returns the empty value, which stands for an absent key or a reply without a result. */
     static Datum nothing() {
         return Nothing.NOTHING;
     }
 
-    /** The text; nothing if it is null. */
+    /** Returns a text, or {@link #nothing} if it is null. */
     static Datum of(@Nullable String text) {
         return text == null ? Nothing.NOTHING : new Text(text);
     }
 
-    /** The number as decimal text. */
+    /** Returns a number as decimal text. */
     static Datum of(long number) {
         return new Text(Long.toString(number));
     }
 
-    /** Several. */
+    /** Returns a list of values. */
     static Datum of(List<Datum> items) {
         return new Items(items);
     }
 
-    /** Several texts. */
+    /** Returns a list of texts. */
     static Datum ofTexts(List<String> texts) {
         return new Items(texts.stream().map(Datum::of).toList());
     }
 
-    /** The text; null if it is nothing or several. */
+    /** Returns the text, or null if this is not a text. */
     default @Nullable String text() {
         return this instanceof Text text ? text.value() : null;
     }
 
-    /** Its parts; empty if it is nothing or a text. */
+    /** Returns the elements, or an empty list if this is not a list. */
     default List<Datum> items() {
         return this instanceof Items several ? several.parts() : List.of();
     }
 
-    /** No value. */
+    /** The empty value. */
     enum Nothing implements Datum {
         NOTHING;
 
@@ -58,7 +58,7 @@ public sealed interface Datum {
      * @param value the text
      */
     record Text(String value) implements Datum {
-        /** Not null. */
+        /** Rejects null. */
         public Text {
             Objects.requireNonNull(value, "value");
         }
@@ -70,9 +70,9 @@ public sealed interface Datum {
     }
 
     /**
-     * Several values.
+     * A list of values.
      *
-     * @param parts the values, in an order that means something to the operation
+     * @param parts the values; their order is defined by the operation
      */
     record Items(List<Datum> parts) implements Datum {
         /** Copies the list. */

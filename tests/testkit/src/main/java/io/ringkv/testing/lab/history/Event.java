@@ -4,15 +4,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of a history file: a call or an outcome. Immutable.
+ * One line of a history file: the invocation or the completion of an operation. Immutable.
  *
- * @param process who
- * @param outcome how the operation ended; null for the call
- * @param function what it does
- * @param key what it does it to
- * @param value what it was given, for the call; what it has returned, for an outcome
- * @param error why it failed; empty if it did not
- * @param timeNanos when
+ * @param process the process that performs the operation
+ * @param outcome how the operation ended; null for an invocation
+ * @param function the kind of operation
+ * @param key the key that it acts on
+ * @param value the input of an invocation, or the output of a completion
+ * @param error why the operation failed; empty if it did not
+ * @param timeNanos the timestamp
  */
 public record Event(
         long process,
@@ -22,7 +22,7 @@ public record Event(
         Datum value,
         String error,
         long timeNanos) {
-    /** Not null. */
+    /** Rejects null components, except {@code outcome}. */
     public Event {
         Objects.requireNonNull(function, "function");
         Objects.requireNonNull(key, "key");
@@ -30,7 +30,7 @@ public record Event(
         Objects.requireNonNull(error, "error");
     }
 
-    /** The call of an operation. */
+    /** Returns the invocation event of an operation. */
     public static Event call(Operation operation) {
         return new Event(
                 operation.process(),
@@ -42,7 +42,7 @@ public record Event(
                 operation.startNanos());
     }
 
-    /** The outcome of an operation. */
+    /** Returns the completion event of an operation. */
     public static Event outcome(Operation operation) {
         return new Event(
                 operation.process(),

@@ -3,23 +3,23 @@ package io.ringkv.testing.lab.history;
 import java.util.Objects;
 
 /**
- * Something that was done to the cluster. Immutable.
+ * The injection or the undoing of a fault. Immutable.
  *
- * @param timeNanos when, on the clock of the history
- * @param function what, such as {@code kill}
- * @param value to whom, or what came of it
+ * @param timeNanos the timestamp, on the clock of the history
+ * @param function the kind of fault, such as {@code kill}
+ * @param value the variant and the affected members, or the result
  */
 public record FaultEvent(long timeNanos, String function, Datum value) {
-    /** End of the name of an event that undoes what begins with the same name and the same value. */
+    /** Suffix of the event that undoes an earlier event with the same name and value. */
     public static final String UNDONE = "-undone";
 
-    /** Not null. */
+    /** Rejects null components. */
     public FaultEvent {
         Objects.requireNonNull(function, "function");
         Objects.requireNonNull(value, "value");
     }
 
-    /** Whether it undoes an earlier one. */
+    /** Returns whether this event undoes an earlier one. */
     public boolean isUndoing() {
         return function.endsWith(UNDONE);
     }

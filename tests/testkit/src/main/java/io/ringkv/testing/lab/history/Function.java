@@ -7,8 +7,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operation does. Names in files never change; each belongs to one {@link Subject}, so that one history may hold
- * several kinds of work and each is checked by its own rules.
+ * The kind of an operation. The names used in files never change. Each function belongs to one {@link Subject}, so that
+ * one history can mix several workloads and each is checked by its own rules.
  */
 public enum Function {
     /** Linearizable read of a register. In: nothing. Out: its value, or nothing. */
@@ -36,7 +36,9 @@ public enum Function {
 
     /** Writes the same value under all keys of a group. In: the value. */
     WRITE_ALL("write-all", Subject.BATCH),
-    /** As above if all have the expected value. In: expected value (nothing: absent) and new value. */
+    /**
+     * Like {@link #WRITE_ALL}, if all keys have the expected value. In: expected value (nothing: absent) and new value.
+     */
     CAS_ALL("cas-all", Subject.BATCH),
     /** Reads all keys of a group. Out: their values. */
     READ_ALL("read-all", Subject.BATCH),
@@ -59,22 +61,22 @@ public enum Function {
         this.subject = subject;
     }
 
-    /** The function with this name in files, or null. */
+    /** Returns the function with this name in history files, or null. */
     public static @Nullable Function ofText(String text) {
         return BY_TEXT.get(text);
     }
 
-    /** The name in files. */
+    /** Returns the name used in history files. */
     public String text() {
         return text;
     }
 
-    /** What it acts upon. */
+    /** Returns the kind of data that the function acts on. */
     public Subject subject() {
         return subject;
     }
 
-    /** Whether its answer says more than that it happened. */
+    /** Returns whether a successful call returns a value. */
     public boolean answers() {
         return switch (this) {
             case READ, SESSION_READ, DELETE, INCREMENT, COUNT, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
@@ -82,7 +84,7 @@ public enum Function {
         };
     }
 
-    /** Whether it can change nothing. */
+    /** Returns whether the function is read-only. */
     public boolean isRead() {
         return switch (this) {
             case READ, SESSION_READ, TOTAL, MEMBERS, READ_ALL, SCAN -> true;

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * All that was done in one run. Immutable.
+ * All operations and faults of one run. Immutable.
  *
- * @param operations in the order of their calls, each with its place
- * @param faults in the order of their times
+ * @param operations in order of invocation, each with its position among the events
+ * @param faults in order of time
  */
 public record History(List<Operation> operations, List<FaultEvent> faults) {
 
@@ -20,7 +20,10 @@ public record History(List<Operation> operations, List<FaultEvent> faults) {
         faults = List.copyOf(faults);
     }
 
-    /** Places operations by their times. Of events at the same time calls come first, so that those overlap. */
+    /**
+     * Orders operations by their timestamps. At equal times invocations come before completions, so that the operations
+     * count as concurrent.
+     */
     public static History ofTimed(List<Operation> operations, List<FaultEvent> faults) {
         List<Operation> byStart = new ArrayList<>(operations);
         byStart.sort(Comparator.comparingLong(Operation::startNanos));
@@ -55,7 +58,7 @@ public record History(List<Operation> operations, List<FaultEvent> faults) {
         return new History(placed, ordered);
     }
 
-    /** The operations on one kind of thing, by key, in the order in which the keys appear. */
+    /** Groups the operations of one subject by key, in the order in which the keys first appear. */
     public Map<String, List<Operation>> byKey(Subject subject) {
         Map<String, List<Operation>> keys = new LinkedHashMap<>();
         for (Operation operation : operations) {
@@ -66,7 +69,7 @@ public record History(List<Operation> operations, List<FaultEvent> faults) {
         return keys;
     }
 
-    /** Whether there is any operation on this kind of thing. */
+    /** Returns whether the history has any operation of this subject. */
     public boolean concerns(Subject subject) {
         return operations.stream().anyMatch(operation -> operation.function().subject() == subject);
     }

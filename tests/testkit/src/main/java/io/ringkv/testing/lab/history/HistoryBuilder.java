@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Puts operations together from events in the order in which they happened, which decides; their times need not rise.
- * Calls without an outcome get an unknown one. Used by one thread.
+ * Builds a history from invocation and completion events. The order in which they are added counts; timestamps need not
+ * increase. An invocation without a completion gets an unknown outcome. Used by one thread.
  */
 public final class HistoryBuilder {
-    /** Events beyond are refused: more would not fit into memory. */
+    /** Maximum number of events; more would not fit into memory. */
     public static final int MAX_EVENTS = 20_000_000;
 
     private final Map<Long, Open> open = new LinkedHashMap<>();
@@ -23,7 +23,7 @@ public final class HistoryBuilder {
     /**
      * Adds the next event.
      *
-     * @throws IllegalArgumentException if it does not fit to those before, saying why
+     * @throws IllegalArgumentException if it is inconsistent with the earlier events
      */
     public void add(Event event) {
         if (place >= MAX_EVENTS) {
@@ -57,7 +57,7 @@ public final class HistoryBuilder {
         place++;
     }
 
-    /** Adds something that was done to the cluster. */
+    /** Adds a fault event. */
     public void add(FaultEvent fault) {
         faults.add(fault);
     }
@@ -78,7 +78,7 @@ public final class HistoryBuilder {
                 completed));
     }
 
-    /** The history so far. */
+    /** Returns the history of the events added so far. */
     public History build() {
         List<Operation> all = new ArrayList<>(operations);
         for (Open call : open.values()) {

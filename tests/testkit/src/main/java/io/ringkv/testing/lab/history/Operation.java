@@ -4,22 +4,22 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * One operation of one process, from call to outcome. Immutable.
+ * One operation of one process, from invocation to completion. Immutable.
  *
- * <p>Two operations are ordered if one was completed before the other was invoked, by {@link #completed} and
- * {@link #invoked}; times are for people. An operation of unknown outcome is never completed.
+ * <p>Two operations are ordered if one completed before the other was invoked, according to {@link #completed} and
+ * {@link #invoked}; the timestamps are only for reports. An operation of unknown outcome never completes.
  *
- * @param process who did it; a process does one at a time, and none after one of unknown outcome
- * @param function what it does
- * @param key what it does it to; empty if there is only one thing
- * @param input what it was given
- * @param output what it has returned
+ * @param process the process; it runs one operation at a time, and none after an unknown outcome
+ * @param function the kind of operation
+ * @param key the key that it acts on; empty if the history has no keys
+ * @param input the input
+ * @param output the result
  * @param outcome how it ended
- * @param error why it failed, as a short word; empty if it did not
- * @param startNanos time of the call on the clock of the history
- * @param endNanos time when the caller had the outcome, or stopped waiting
- * @param invoked place of the call among all events of the history
- * @param completed place of the outcome, {@link #NEVER} if it is unknown
+ * @param error a short word for why it failed; empty if it did not
+ * @param startNanos time of the invocation, on the clock of the history
+ * @param endNanos time when the caller got the outcome or stopped waiting
+ * @param invoked position of the invocation among all events of the history
+ * @param completed position of the completion; {@link #NEVER} if the outcome is unknown
  */
 public record Operation(
         long process,
@@ -36,16 +36,16 @@ public record Operation(
 
     private static final int SHOWN_ITEMS = 20;
 
-    /** Place of an outcome that is unknown: after everything. */
+    /** The position of an unknown outcome: after all other events. */
     public static final int NEVER = Integer.MAX_VALUE;
 
-    /** Error of a conditional change that was refused because the condition did not hold; the output is what was there. */
+    /** The error of a conditional write whose condition did not hold; the output is the current value. */
     public static final String REFUSED = "refused";
 
-    /** As above, but what was there instead is not known. */
+    /** Like {@link #REFUSED}, but the current value is not known. */
     public static final String REFUSED_UNSEEN = "refused-unseen";
 
-    /** Begin of the error of an operation of which the store has said what cannot be true; what it said follows. */
+    /** Prefix of the error of an operation whose reply contradicted itself; the reply follows the prefix. */
     public static final String CONTRADICTION = "contradiction";
 
     /** @throws IllegalArgumentException if it ends before it starts */
@@ -61,7 +61,7 @@ public record Operation(
         }
     }
 
-    /** An operation whose place among the others is not known yet. */
+    /** Creates an operation whose position in the history is not known yet. */
     public static Operation unplaced(
             long process,
             Function function,
@@ -75,43 +75,43 @@ public record Operation(
         return new Operation(process, function, key, input, output, outcome, error, startNanos, endNanos, 0, NEVER);
     }
 
-    /** The same at this place. */
+    /** Returns a copy at the given positions. */
     public Operation at(int newInvoked, int newCompleted) {
         return new Operation(
                 process, function, key, input, output, outcome, error, startNanos, endNanos, newInvoked, newCompleted);
     }
 
-    /** Whether it certainly happened. */
+    /** Returns whether the operation certainly took effect. */
     public boolean isOk() {
         return outcome == Outcome.OK;
     }
 
-    /** Whether it may have happened: it did, or nobody knows. */
+    /** Returns whether the operation took effect or has an unknown outcome. */
     public boolean mayHaveHappened() {
         return outcome != Outcome.FAIL;
     }
 
-    /** Whether it is a conditional change whose condition did not hold: an answer, and no failure. */
+    /** Returns whether this is a conditional write whose condition did not hold. That is a valid reply. */
     public boolean isRefused() {
         return outcome == Outcome.FAIL && (error.equals(REFUSED) || error.equals(REFUSED_UNSEEN));
     }
 
-    /** Whether the store has said of it what cannot be true: a broken promise, whatever became of the operation. */
+    /** Returns whether the reply contradicted itself, which is a violation whatever the outcome was. */
     public boolean isContradiction() {
         return error.startsWith(CONTRADICTION);
     }
 
-    /** Whether the store did its duty: it happened, or was refused for a condition. */
+    /** Returns whether the store gave a valid reply: the operation took effect, or its condition did not hold. */
     public boolean succeeded() {
         return isOk() || isRefused();
     }
 
-    /** Whether it had its outcome before the other was called. */
+    /** Returns whether this operation completed before the other was invoked. */
     public boolean precedes(Operation other) {
         return completed < other.invoked;
     }
 
-    /** For people: {@code process 3: cas a [1, 2] -> ok}. */
+    /** Returns a human-readable line such as {@code process 3: cas a [1, 2] -> ok}. */
     @Override
     public String toString() {
         String result = outcome == Outcome.INFO

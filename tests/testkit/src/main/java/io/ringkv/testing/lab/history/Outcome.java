@@ -2,11 +2,11 @@ package io.ringkv.testing.lab.history;
 
 /** How an operation ended, as Jepsen distinguishes it. */
 public enum Outcome {
-    /** It happened, at some moment between its start and its end. */
+    /** The operation took effect at some moment between its start and its end. */
     OK("ok"),
-    /** It certainly did not happen and never will. */
+    /** The operation did not take effect and never will. */
     FAIL("fail"),
-    /** Nobody knows: it may have happened, may happen at any later time, or never. */
+    /** Unknown: the operation may have taken effect, may take effect at any later time, or may never. */
     INFO("info");
 
     private final String text;
@@ -15,7 +15,7 @@ public enum Outcome {
         this.text = text;
     }
 
-    /** The name in files. */
+    /** Returns the name used in history files. */
     public String text() {
         return text;
     }

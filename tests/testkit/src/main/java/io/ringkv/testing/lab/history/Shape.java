@@ -1,6 +1,6 @@
 package io.ringkv.testing.lab.history;
 
-/** What kind of data a function takes and gives, so that histories from files are checked before they are judged. */
+/** Validates the inputs and outputs of functions, so that malformed history files are rejected before checking. */
 final class Shape {
     private Shape() {}
 
@@ -16,7 +16,7 @@ final class Shape {
                         input.items().size() == 2 && input.items().stream().noneMatch(Datum.Items.class::isInstance),
                         function,
                         input,
-                        "what is expected, and what is new");
+                        "the expected value and the new value");
             case INCREMENT, COUNT -> require(isNumber(input), function, input, "a number");
             case WRITE, WRITE_ALL, ADD, INSERT, REMOVE ->
                 require(input instanceof Datum.Text, function, input, "one value");
@@ -39,7 +39,7 @@ final class Shape {
                                 && output.items().stream().noneMatch(Datum.Items.class::isInstance),
                         function,
                         output,
-                        "several values");
+                        "a list of values");
             case READ, SESSION_READ, TOTAL -> require(!(output instanceof Datum.Items), function, output, "one value");
             case WRITE, CAS, DELETE, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> {}
         }

@@ -1,16 +1,16 @@
 package io.ringkv.testing.lab.history;
 
-/** What a function acts upon; it decides who checks it. */
+/** The kind of data that a function acts on; it selects the checker. */
 public enum Subject {
-    /** One value per key: linearizability. */
+    /** One value per key; must be linearizable. */
     REGISTER("register"),
-    /** A number per key that is only ever added to: bounds, and exact in the end. */
+    /** One increasing number per key; reads must be within bounds, and the final read exact. */
     COUNTER("counter"),
-    /** Unique elements that are only ever added: none lost, none invented. */
+    /** A grow-only set of unique elements; no element may be lost or appear without being added. */
     SET("set"),
-    /** Keys that change together: all or none, and linearizable as one. */
+    /** Keys that are written together; must be atomic, and linearizable as one register. */
     BATCH("batch"),
-    /** Keys that come and go under scans: none missed, none invented, in order. */
+    /** Keys that are inserted and removed during scans; no missing or phantom keys, in order. */
     SCAN("scan");
 
     private final String text;
@@ -19,7 +19,7 @@ public enum Subject {
         this.text = text;
     }
 
-    /** The name for people, and of the workload. */
+    /** Returns the human-readable name, which is also the name of the workload. */
     public String text() {
         return text;
     }

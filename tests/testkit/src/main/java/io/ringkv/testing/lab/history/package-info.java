@@ -1,2 +1,2 @@
-/** What clients did and saw, as values: operations on one clock, with their faults. Pure. */
+/** The data model of a history: client operations and faults on one clock. Pure: no I/O, clocks or threads. */
 package io.ringkv.testing.lab.history;

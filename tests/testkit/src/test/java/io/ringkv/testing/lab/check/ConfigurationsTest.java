@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.testing.lab.check.Configurations.Configuration;
 import org.junit.jupiter.api.Test;
 
-/** What a hasty search keeps. */
+/** What a fast search keeps. */
 final class ConfigurationsTest {
     private final Configurations ways = new Configurations();
 

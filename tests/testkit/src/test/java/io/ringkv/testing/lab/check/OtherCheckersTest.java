@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Sets, counters, batches and scans: what is allowed, what is not, and what nobody can know. */
+/** Valid, invalid and undecidable histories of sets, counters, batches and scans. */
 final class OtherCheckersTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("histories")

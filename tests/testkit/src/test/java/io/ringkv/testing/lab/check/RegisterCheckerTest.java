@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Histories whose answer everybody agrees upon. */
+/** Histories with well-known verdicts. */
 final class RegisterCheckerTest {
     @ParameterizedTest(name = "{0}")
     @MethodSource("allowed")
@@ -57,7 +57,7 @@ final class RegisterCheckerTest {
                         ok(WRITE, 2, null, 1, 3),
                         ok(READ, null, 1, 5, 6)),
                 history(
-                        "a write that nobody saw the end of, which takes effect late",
+                        "a write of unknown outcome that takes effect late",
                         unknown(WRITE, 1, 0),
                         ok(READ, null, null, 1, 2),
                         ok(READ, null, 1, 3, 4)),
@@ -72,7 +72,7 @@ final class RegisterCheckerTest {
                         refused(CAS, pair(1, 3), 2, 3, 4)),
                 history("a comparison with nothing", ok(CAS, pair(null, 1), null, 0, 1), ok(READ, null, 1, 2, 3)),
                 history(
-                        "a large increment that nobody heard of",
+                        "a large increment of unknown outcome",
                         ok(WRITE, 5, null, 0, 1),
                         unknown(INCREMENT, 3_000_000_000L, 2),
                         ok(READ, null, 3_000_000_005L, 3, 4)),

@@ -18,7 +18,7 @@ final class OperationTest {
         assertThat(members(3)).hasToString("process 3: members set -> ok [0, 1, 2]");
     }
 
-    /** The fear: the proof of one lost element is a megabyte of those that are there, many times over. */
+    /** The proof of one lost element must not print megabytes of the elements that are present. */
     @Test
     void tellsTheFirstOfManyItemsAndTheirNumber() {
         assertThat(members(1_000_000).toString())
