@@ -23,8 +23,9 @@ load_settings() {
       INSTRUCTIONS) s_instructions=$value ;;
     esac
   done <"$settings"
-  [ -n "${s_base_port:-}" ] && [ -n "${s_servers:-}" ] && [ -n "${s_managers:-}" ] \
-    || fail "$settings is damaged: it must name BASE_PORT, SERVERS and MANAGERS"
+  if [ -z "${s_base_port:-}" ] || [ -z "${s_servers:-}" ] || [ -z "${s_managers:-}" ]; then
+    fail "$settings is damaged: it must name BASE_PORT, SERVERS and MANAGERS"
+  fi
   s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-}
   s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no} s_instructions=${s_instructions:-no}
   default_timeout
