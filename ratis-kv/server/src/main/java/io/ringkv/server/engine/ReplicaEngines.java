@@ -30,11 +30,17 @@ public final class ReplicaEngines implements ShardEngines {
      * @param background writes snapshots; one thread is enough for all engines. An engine's tasks end soon after it is
      *     closed
      * @param permit allows one snapshot to be written at a time
+     * @param budget the heap that all write buffers share
      * @param settings engine limits
      * @param bootId the host's boot id, for the clean marker
      */
     public record Services(
-            StoreProvider stores, Executor background, SnapshotPermit permit, EngineSettings settings, String bootId) {
+            StoreProvider stores,
+            Executor background,
+            SnapshotPermit permit,
+            WriteBufferBudget budget,
+            EngineSettings settings,
+            String bootId) {
 
         /** Wraps a store in a reference-counted handle. */
         StoreHandle handle(ShardStore store, Path file) {

@@ -44,6 +44,7 @@ import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotPermit;
+import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.frontend.FrontendMetrics;
 import io.ringkv.server.frontend.KvService;
 import io.ringkv.server.frontend.ServingState;
@@ -207,6 +208,7 @@ public final class ServerProcess implements AutoCloseable {
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
+                WriteBufferBudget.forHeap(Runtime.getRuntime().maxMemory()),
                 EngineSettings.DEFAULTS.forHeap(Runtime.getRuntime().maxMemory()),
                 config.bootIds().bootId()));
         return closing.add(RatisReplicaHost.start(

@@ -39,6 +39,7 @@ final class CrashingEngine {
                 new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)),
                 background,
                 new SnapshotPermit(),
+                new WriteBufferBudget(64 << 20),
                 new EngineSettings(1 << 20, 10, 10_000),
                 "boot"));
     }

@@ -52,7 +52,12 @@ final class EngineFixture implements AutoCloseable {
         this.outbox = directory.resolve("outbox");
         this.log = new RandomLog(seed, maxValueBytes);
         this.engines = new ReplicaEngines(new ReplicaEngines.Services(
-                stores, background == null ? held : background, permit, settings, "boot-1"));
+                stores,
+                background == null ? held : background,
+                permit,
+                new WriteBufferBudget(64 << 20),
+                settings,
+                "boot-1"));
         this.engine = open(position -> true);
     }
 

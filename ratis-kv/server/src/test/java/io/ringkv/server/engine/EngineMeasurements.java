@@ -54,6 +54,7 @@ final class EngineMeasurements {
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
                 background,
                 new SnapshotPermit(),
+                new WriteBufferBudget(64 << 20),
                 EngineSettings.DEFAULTS,
                 "boot"));
         Path store = directory.resolve("engine");

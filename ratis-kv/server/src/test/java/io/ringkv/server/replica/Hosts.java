@@ -24,6 +24,7 @@ import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotPermit;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.fake.Await;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
@@ -71,6 +72,7 @@ public final class Hosts implements AutoCloseable {
             new MapDbStoreProvider(MapDbOptions.DEFAULTS),
             background,
             new SnapshotPermit(),
+            new WriteBufferBudget(64 << 20),
             EngineSettings.DEFAULTS,
             "boot"));
     SnapshotSchedule schedule = SnapshotSchedule.DEFAULT;

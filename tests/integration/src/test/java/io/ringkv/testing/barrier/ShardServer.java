@@ -38,6 +38,7 @@ import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.SnapshotPermit;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ShardReplica;
@@ -127,6 +128,7 @@ final class ShardServer implements AutoCloseable {
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
                 background,
                 new SnapshotPermit(),
+                new WriteBufferBudget(64 << 20),
                 EngineSettings.DEFAULTS,
                 BootIdSource.system().bootId()));
         RatisReplicaHost started = RatisReplicaHost.start(
