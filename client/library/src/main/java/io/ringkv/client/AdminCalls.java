@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 
-/** Asks the process to which the client is connected, and others while none answers. */
+/** Sends admin calls to the process that the client is subscribed to, and fails over to others until one replies. */
 final class AdminCalls implements ClusterAdmin {
 
     private final ClientCore core;
@@ -52,8 +52,8 @@ final class AdminCalls implements ClusterAdmin {
     }
 
     /**
-     * The end of a change that an attempt may have made without an answer, whatever the later ones were told. What an unknown
-     * outcome asks of the caller is less than after a write: to make a change again is always right.
+     * Builds the error for a change that an unanswered attempt may have applied, whatever later attempts returned.
+     * Unlike a write, an admin change is idempotent, so it is always safe to repeat after an unknown outcome.
      */
     private static RingKvException explained(RingKvException last, Duration timeout) {
         RingKvException.Builder failure =
@@ -62,13 +62,13 @@ final class AdminCalls implements ClusterAdmin {
             case INVALID_ARGUMENT -> last;
             case UNAVAILABLE, NOT_LEADER, OVERLOADED, OUTCOME_UNKNOWN ->
                 failure.sentence("The managers did not answer within " + timeout.toMillis() + " ms")
-                        .reason("The change may have been made, or not")
-                        .advice("Make it again: what is done already changes nothing.")
+                        .reason("The change may or may not have been applied")
+                        .advice("Repeat the change; it has no effect if it was already applied.")
                         .build();
             default ->
-                failure.sentence("The managers did not answer at first, and may have made the change")
-                        .reason("Asked again they refused it: " + last.getMessage())
-                        .advice("Look whether it is made; if not, make it again.")
+                failure.sentence("The managers did not answer an earlier attempt, which may have applied the change")
+                        .reason("They rejected the retry: " + last.getMessage())
+                        .advice("Check whether the change was applied, and repeat it if it was not.")
                         .build();
         };
     }
@@ -83,7 +83,7 @@ final class AdminCalls implements ClusterAdmin {
                         core,
                         timeout,
                         (channel, timeoutMillis, answer) -> method.accept(stub(channel, timeoutMillis), answer),
-                        ClusterQuery::isPassing)
+                        ClusterQuery::isTransient)
                 .start();
     }
 

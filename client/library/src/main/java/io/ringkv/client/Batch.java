@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Several changes that happen together or not at all. Their keys must lie on one shard; give them a common hash tag, such
- * as <code>{user1}</code>, to make sure of that. Each operation sees the effects of those before it. Immutable.
+ * A list of writes that are applied atomically. All keys must belong to one shard; a common hash tag, such as
+ * <code>{user1}</code>, guarantees that. Each operation sees the effects of the ones before it. Immutable.
  */
 public final class Batch {
 
@@ -24,22 +24,22 @@ public final class Batch {
         this.keys = List.copyOf(keys);
     }
 
-    /** Starts an empty batch. */
+    /** Returns a builder for a new batch. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** Keys of the operations, in their order. */
+    /** Returns the keys of the operations, in order. */
     public List<Bytes> keys() {
         return keys;
     }
 
-    /** The batch as it travels. */
+    /** Returns the batch as a protocol message. */
     public BatchOp toOperation() {
         return operation;
     }
 
-    /** Collects operations. Used by one thread. */
+    /** Builds a batch. Not thread-safe. */
     public static final class Builder {
 
         private final BatchOp.Builder items = BatchOp.newBuilder();
@@ -64,7 +64,7 @@ public final class Batch {
             return this;
         }
 
-        /** Sets the value of a key if the expectation holds; else nothing of the batch happens. */
+        /** Sets the value of a key if the expectation holds; otherwise the whole batch is rejected. */
         public Builder compareAndSet(Bytes key, Expectation expectation, Bytes value) {
             count(key, value);
             items.addItems(BatchItem.newBuilder()
@@ -72,7 +72,7 @@ public final class Batch {
             return this;
         }
 
-        /** Removes a key if the expectation holds; else nothing of the batch happens. */
+        /** Removes a key if the expectation holds; otherwise the whole batch is rejected. */
         public Builder compareAndDelete(Bytes key, Expectation expectation) {
             count(key, Bytes.empty());
             items.addItems(BatchItem.newBuilder()
@@ -80,7 +80,7 @@ public final class Batch {
             return this;
         }
 
-        /** Adds to a counter; if that is not possible, nothing of the batch happens. */
+        /** Adds to a counter. If it would overflow, or the value is not a counter, the whole batch is rejected. */
         public Builder increment(Bytes key, long delta) {
             count(key, Bytes.empty());
             items.addItems(BatchItem.newBuilder()
@@ -90,13 +90,13 @@ public final class Batch {
             return this;
         }
 
-        /** Number of operations so far. */
+        /** Returns the number of operations added so far. */
         public int size() {
             return keys.size();
         }
 
         /**
-         * The batch.
+         * Builds the batch.
          *
          * @throws io.ringkv.common.error.RingKvException BATCH_EMPTY, BATCH_TOO_MANY_KEYS or BATCH_TOO_LARGE
          */

@@ -6,14 +6,14 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Answer to {@code batch}: all of it was applied, or nothing. That a condition in it did not hold is an answer, not an
- * exception.
+ * The result of {@code batch}: either all operations were applied, or none. A failed condition is reported here, not as
+ * an exception.
  *
- * @param shard shard of all keys
+ * @param shard the shard that owns the keys
  * @param applied whether the batch was applied
- * @param revision the one revision of all its changes, 0 if it was not applied
- * @param refusal if not applied, why: a code of the family {@code CONDITION_FAILED}
- * @param failedIndex if not applied, index of the first operation that refused
+ * @param revision the revision shared by all its changes; 0 if it was not applied
+ * @param refusal if not applied, the reason: a code of the family {@code CONDITION_FAILED}
+ * @param failedIndex if not applied, the index of the first operation that failed
  */
 public record BatchResult(
         ShardId shard, boolean applied, long revision, Optional<ErrorCode> refusal, OptionalInt failedIndex) {

@@ -9,23 +9,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
 /**
- * A {@link RingKvClient} for callers that wait: each method returns the result or throws the
- * {@link RingKvException} that the future of the same name completes with, made anew on the calling thread so that its stack
- * trace shows the call. Any number of threads may call; what they ask at the same time travels together.
+ * A blocking view of a {@link RingKvClient}. Each method returns the result of the asynchronous method of the same
+ * name, or throws a copy of its {@link RingKvException} that has the caller's stack trace. Thread-safe; concurrent
+ * requests are batched.
  *
- * <p>Must not be called on an event loop's thread. A thread that is interrupted while it waits keeps its interrupted flag
- * and gets an exception; the operation goes on, so the outcome of a write is then unknown.
+ * <p>Must not be called on an event loop thread. A thread that is interrupted while waiting keeps its interrupt flag
+ * and gets an exception. The operation continues, so the outcome of a write is then unknown.
  */
 public final class BlockingRingKvClient {
 
     private final RingKvClient client;
 
-    /** A view of the client; closing it is up to its owner. */
+    /** Creates a view of the client. The caller remains responsible for closing the client. */
     public BlockingRingKvClient(RingKvClient client) {
         this.client = client;
     }
 
-    /** Reads a key, linearizably. */
+    /** Reads a key with linearizable consistency. */
     public GetResult get(Bytes key) {
         return await(client.get(key), ErrorCode.UNAVAILABLE);
     }
@@ -35,12 +35,12 @@ public final class BlockingRingKvClient {
         return await(client.get(key, options), ErrorCode.UNAVAILABLE);
     }
 
-    /** Reads several keys, linearizably each; they may lie on any shards. */
+    /** Reads several keys from any shards. Each key is read with linearizable consistency. */
     public MultiGetResult multiGet(Collection<Bytes> keys) {
         return await(client.multiGet(keys), ErrorCode.UNAVAILABLE);
     }
 
-    /** Reads several keys; they may lie on any shards. */
+    /** Reads several keys from any shards. */
     public MultiGetResult multiGet(Collection<Bytes> keys, ReadOptions options) {
         return await(client.multiGet(keys, options), ErrorCode.UNAVAILABLE);
     }
@@ -55,12 +55,12 @@ public final class BlockingRingKvClient {
         return await(client.put(key, value, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** Removes a key; that it does not exist is no error. */
+    /** Removes a key. A missing key is not an error. */
     public DeleteResult delete(Bytes key) {
         return await(client.delete(key), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** Removes a key; that it does not exist is no error. */
+    /** Removes a key. A missing key is not an error. */
     public DeleteResult delete(Bytes key, WriteOptions options) {
         return await(client.delete(key, options), ErrorCode.OUTCOME_UNKNOWN);
     }
@@ -95,47 +95,47 @@ public final class BlockingRingKvClient {
         return await(client.increment(key, delta, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** Applies several changes to one shard, all or none. */
+    /** Applies several writes to one shard atomically. */
     public BatchResult batch(Batch batch) {
         return await(client.batch(batch), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** Applies several changes to one shard, all or none. */
+    /** Applies several writes to one shard atomically. */
     public BatchResult batch(Batch batch, WriteOptions options) {
         return await(client.batch(batch, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
-    /** Starts a scan over all shards, in the order of keys. */
+    /** Starts a scan over all shards, in key order. */
     public Scan scan(ScanRequest request) {
         return new Scan(client.scan(request));
     }
 
-    /** The shard map as known now; waits for the first one, 5 s at most. */
+    /** Returns the client's current shard map. Waits up to 5 s for the first one. */
     public ShardMap shardMap() {
         return await(client.shardMap(), ErrorCode.UNAVAILABLE);
     }
 
-    /** Where a key lives, by the shard map as known now; waits for the first one, 5 s at most. */
+    /** Locates a key in the client's current shard map. Waits up to 5 s for the first map. */
     public KeyLocation locate(Bytes key) {
         return await(client.locate(key), ErrorCode.UNAVAILABLE);
     }
 
-    /** State of the cluster. */
+    /** Returns the status of the cluster. */
     public ClusterStatus status() {
         return await(client.status(), ErrorCode.UNAVAILABLE);
     }
 
-    /** State of the cluster; of the options only the time limit matters. */
+    /** Returns the status of the cluster. Only the timeout of the options is used. */
     public ClusterStatus status(ReadOptions options) {
         return await(client.status(options), ErrorCode.UNAVAILABLE);
     }
 
-    /** What this client has written and seen so far. */
+    /** Returns a token for everything this client has written or read so far. */
     public SessionToken sessionToken() {
         return await(client.sessionToken(), ErrorCode.UNAVAILABLE);
     }
 
-    /** From now on SESSION reads are at least as new as the token. */
+    /** Makes later SESSION reads at least as recent as the token. */
     public void joinSession(SessionToken token) {
         await(client.joinSession(token), ErrorCode.UNAVAILABLE);
     }
@@ -145,18 +145,18 @@ public final class BlockingRingKvClient {
      *
      * @param ifInterrupted code of the exception if the thread is interrupted meanwhile
      */
-    @SuppressWarnings("NullAway") // A future of Void completes with null, whatever its type says.
+    @SuppressWarnings("NullAway") // A future of Void completes with null despite its non-null type.
     static <T> T await(CompletableFuture<T> future, ErrorCode ifInterrupted) {
         try {
             return future.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new RingKvException(ifInterrupted, "The thread was interrupted while it waited for the answer", e);
+            throw new RingKvException(ifInterrupted, "The thread was interrupted while waiting for the reply", e);
         } catch (ExecutionException e) {
             if (e.getCause() instanceof RingKvException exception) {
                 throw exception.onThisThread();
             }
-            throw new RingKvException(ErrorCode.INTERNAL, "An unexpected error ended the request", e);
+            throw new RingKvException(ErrorCode.INTERNAL, "The request failed with an unexpected error", e);
         }
     }
 }

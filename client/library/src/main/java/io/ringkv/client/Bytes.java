@@ -9,9 +9,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable sequence of bytes: a key or a value. Ordered as unsigned bytes, which is the order of a scan.
+ * An immutable byte sequence, used for keys and values. Compares as unsigned bytes, which is the order of a scan.
  *
- * <p>Safe for use by any thread, as an element of sets and as a key of maps.
+ * <p>Thread-safe, and usable as a set element or map key.
  */
 public final class Bytes implements Comparable<Bytes> {
 
@@ -24,27 +24,27 @@ public final class Bytes implements Comparable<Bytes> {
         this.array = array;
     }
 
-    /** No bytes. */
+    /** Returns the empty sequence. */
     public static Bytes empty() {
         return EMPTY;
     }
 
-    /** The bytes that are in the array now. */
+    /** Copies the array. */
     public static Bytes copyOf(byte[] array) {
         return array.length == 0 ? EMPTY : new Bytes(array.clone());
     }
 
-    /** The array itself, without a copy: the caller promises never to change it again. */
+    /** Wraps the array without copying it. The caller must not modify the array afterwards. */
     public static Bytes wrap(byte[] array) {
         return array.length == 0 ? EMPTY : new Bytes(array);
     }
 
-    /** The text in UTF-8. */
+    /** Encodes the text as UTF-8. */
     public static Bytes utf8(String text) {
         return wrap(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Number of bytes. */
+    /** Returns the number of bytes. */
     public int size() {
         return array.length;
     }
@@ -55,7 +55,7 @@ public final class Bytes implements Comparable<Bytes> {
     }
 
     /**
-     * One byte.
+     * Returns the byte at the index.
      *
      * @throws IndexOutOfBoundsException if there is none at the index
      */
@@ -63,27 +63,27 @@ public final class Bytes implements Comparable<Bytes> {
         return array[index];
     }
 
-    /** A copy of the bytes. */
+    /** Returns a copy of the bytes. */
     public byte[] toByteArray() {
         return array.clone();
     }
 
-    /** The array itself, for readers inside this package. */
+    /** Returns the backing array, which must not be modified. */
     byte[] array() {
         return array;
     }
 
-    /** The bytes themselves, read-only, without a copy. */
+    /** Returns a read-only view of the bytes, without copying them. */
     public ByteBuffer asByteBuffer() {
         return ByteBuffer.wrap(array).asReadOnlyBuffer();
     }
 
-    /** The text, with U+FFFD in the place of what is not UTF-8. */
+    /** Decodes the bytes as UTF-8, replacing malformed input with U+FFFD. */
     public String toUtf8() {
         return new String(array, StandardCharsets.UTF_8);
     }
 
-    /** The text, if the bytes are UTF-8 throughout. */
+    /** Decodes the bytes as UTF-8; empty if they are not valid UTF-8. */
     public Optional<String> asUtf8() {
         try {
             return Optional.of(
@@ -93,13 +93,13 @@ public final class Bytes implements Comparable<Bytes> {
         }
     }
 
-    /** Whether these bytes begin with the others. */
+    /** Whether this sequence starts with the prefix. */
     public boolean startsWith(Bytes prefix) {
         return array.length >= prefix.array.length
                 && Arrays.equals(array, 0, prefix.array.length, prefix.array, 0, prefix.array.length);
     }
 
-    /** These bytes followed by a zero byte: the smallest sequence above these. */
+    /** Returns the smallest sequence greater than this one: these bytes followed by a zero byte. */
     public Bytes successor() {
         return new Bytes(Arrays.copyOf(array, array.length + 1));
     }
@@ -119,7 +119,7 @@ public final class Bytes implements Comparable<Bytes> {
         return Arrays.hashCode(array);
     }
 
-    /** For people: the text if it is short and printable, else the beginning in hexadecimal digits, and the size. */
+    /** Returns the text if it is short and printable ASCII; otherwise the first bytes in hexadecimal, and the size. */
     @Override
     public String toString() {
         boolean printable = array.length <= PRINTED_BYTES;

@@ -9,7 +9,7 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.rpc.Reply;
 import java.util.concurrent.CompletableFuture;
 
-/** A request whose answer completes a future. */
+/** A request whose reply completes a future. */
 final class Call<T> extends PendingOperation {
 
     private final Replies.Reader<T> reader;
@@ -33,7 +33,7 @@ final class Call<T> extends PendingOperation {
             failed(e);
             return;
         } catch (InvalidProtocolBufferException e) {
-            failed(new RingKvException(ErrorCode.MALFORMED_FRAME, "The body of an answer is malformed", e));
+            failed(new RingKvException(ErrorCode.MALFORMED_FRAME, "The reply has a malformed body", e));
             return;
         }
         future.complete(result);

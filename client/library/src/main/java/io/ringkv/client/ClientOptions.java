@@ -12,18 +12,21 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How a client is set up. Immutable; made by {@link #builder}.
+ * The configuration of a client. Immutable; create it with {@link #builder}.
  *
- * @param endpoints addresses of servers or managers, in the order they are tried; one that lives is enough
- * @param openRequestsMax most requests that may be unanswered at a time, 1 or more, default 16384. Beyond, a request fails
- *     at once with CLIENT_QUEUE_FULL. Too small limits throughput to this number per round trip; too large only costs
- *     memory.
- * @param openBytesMax most bytes that these requests may hold, default 64 MiB
- * @param oneShot for a process that makes a few requests and ends: its sessions are forgotten early by themselves instead
- *     of being closed, which saves a round trip and a log entry per shard
- * @param software name and version shown in the logs of servers
- * @param meterRegistry where the client's metrics go, names begin with {@code ringkv_client_}; default: nowhere
- * @param eventLoops loops to live on, which the caller closes after the client; empty = one of its own
+ * @param endpoints addresses of servers or managers. They are tried in turn, starting from a random one; one reachable
+ *     endpoint is enough
+ * @param openRequestsMax maximum number of outstanding requests, 1 or more; default 16384. Further requests fail
+ *     immediately with CLIENT_QUEUE_FULL. A low value limits throughput to that many requests per round trip; a high
+ *     value only costs memory
+ * @param openBytesMax maximum total size of outstanding requests; default 64 MiB
+ * @param oneShot for a process that sends a few requests and exits: its sessions expire early instead of being closed,
+ *     which saves a round trip and a log entry per shard
+ * @param software the client's name and version, shown in server logs
+ * @param meterRegistry the registry for the client's metrics, whose names start with {@code ringkv_client_}; by default
+ *     they are not exported
+ * @param eventLoops the event loops to run on, which the caller closes after the client; if empty, the client starts
+ *     its own
  */
 public record ClientOptions(
         List<HostPort> endpoints,
@@ -34,7 +37,7 @@ public record ClientOptions(
         MeterRegistry meterRegistry,
         Optional<EventLoops> eventLoops) {
 
-    /** Addresses of the first three servers of a cluster on this machine. */
+    /** The addresses of the first three servers of a local cluster. */
     public static final String DEFAULT_ENDPOINTS = "localhost:7400,localhost:7410,localhost:7420";
 
     private static final int DEFAULT_OPEN_REQUESTS = 16_384;
@@ -49,33 +52,33 @@ public record ClientOptions(
         if (endpoints.isEmpty() || endpoints.size() > Limits.MAX_ENDPOINTS) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The list of endpoints has " + endpoints.size() + " addresses; allowed are 1 to "
+                    "The list of endpoints has " + endpoints.size() + " addresses; it must have 1 to "
                             + Limits.MAX_ENDPOINTS);
         }
         if (openRequestsMax < 1) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The limit of open requests is " + openRequestsMax + "; the least is 1");
+                    "The limit of open requests is " + openRequestsMax + "; the minimum is 1");
         }
         if (openBytesMax < Limits.MAX_OPERATION_BYTES) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The limit of bytes of open requests is " + openBytesMax + "; the least is one operation of "
-                            + Limits.MAX_OPERATION_BYTES);
+                    "The byte limit of open requests is " + openBytesMax
+                            + "; the minimum is the size of the largest operation, " + Limits.MAX_OPERATION_BYTES);
         }
     }
 
-    /** Starts with the defaults. */
+    /** Returns a builder with the default settings. */
     public static Builder builder() {
         return new Builder();
     }
 
-    /** A client of these endpoints, all else by default. */
+    /** Returns the default options with the given comma-separated endpoints. */
     public static ClientOptions of(String endpoints) {
         return builder().endpoints(endpoints).build();
     }
 
-    /** Collects settings. Used by one thread. */
+    /** Builds client options. Not thread-safe. */
     public static final class Builder {
 
         private List<HostPort> endpoints = HostPort.parseList(DEFAULT_ENDPOINTS);
@@ -89,7 +92,7 @@ public record ClientOptions(
         private Builder() {}
 
         /**
-         * Addresses of servers or managers, separated by commas.
+         * Sets the addresses of servers or managers, separated by commas.
          *
          * @throws RingKvException ADDRESS_INVALID
          */
@@ -97,49 +100,49 @@ public record ClientOptions(
             return endpoints(HostPort.parseList(list));
         }
 
-        /** Addresses of servers or managers. */
+        /** Sets the addresses of servers or managers. */
         public Builder endpoints(List<HostPort> addresses) {
             this.endpoints = List.copyOf(addresses);
             return this;
         }
 
-        /** Most requests that may be unanswered at a time. */
+        /** Sets the maximum number of outstanding requests. */
         public Builder openRequestsMax(int requests) {
             this.openRequestsMax = requests;
             return this;
         }
 
-        /** Most bytes that unanswered requests may hold. */
+        /** Sets the maximum total size of outstanding requests, in bytes. */
         public Builder openBytesMax(long bytes) {
             this.openBytesMax = bytes;
             return this;
         }
 
-        /** For a process that makes a few requests and ends. */
+        /** Lets sessions expire early instead of closing them; for a process that sends a few requests and exits. */
         public Builder oneShot(boolean value) {
             this.oneShot = value;
             return this;
         }
 
-        /** Name and version shown in the logs of servers. */
+        /** Sets the name and version shown in server logs. */
         public Builder software(String nameAndVersion) {
             this.software = nameAndVersion;
             return this;
         }
 
-        /** Where the client's metrics go. */
+        /** Sets the registry for the client's metrics. */
         public Builder meterRegistry(MeterRegistry registry) {
             this.meterRegistry = registry;
             return this;
         }
 
-        /** Loops to live on; the caller closes them after the client. */
+        /** Sets the event loops to run on. The caller closes them after the client. */
         public Builder eventLoops(EventLoops loops) {
             this.eventLoops = Optional.of(loops);
             return this;
         }
 
-        /** The options. */
+        /** Builds the options. */
         public ClientOptions build() {
             return new ClientOptions(
                     endpoints, openRequestsMax, openBytesMax, oneShot, software, meterRegistry, eventLoops);

@@ -8,17 +8,18 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * What operators ask of the shard manager, through any process of the cluster; the messages are those of {@code
- * admin.proto}. Safe for use by any thread.
+ * Sends administrative requests to the shard manager through any process of the cluster. The messages are defined in
+ * {@code admin.proto}. Thread-safe.
  */
 public interface ClusterAdmin {
 
     /**
-     * Changes the cluster. A change names the state that is wanted, so it is sent again while no answer comes and time is
-     * left. Fails with the reason if it is refused, and with OUTCOME_UNKNOWN if no answer came: then make it again.
+     * Changes the cluster. A change describes the desired state and is idempotent, so it is retried until a reply
+     * arrives or the timeout expires. Fails with the manager's reason if it is rejected. Fails with OUTCOME_UNKNOWN if
+     * no reply arrived; the caller should then repeat it.
      */
     CompletableFuture<ChangeReply> change(ChangeRequest request, Duration timeout);
 
-    /** Asks what only the manager knows. */
+    /** Queries state that only the manager has, such as operations, plans and the ring history. */
     CompletableFuture<Answer> ask(Question question, Duration timeout);
 }

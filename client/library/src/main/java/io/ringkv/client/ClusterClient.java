@@ -26,7 +26,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The client of a cluster: encodes on the caller's thread, and leaves the rest to the {@link ClientCore}. */
+/**
+ * Implements {@link RingKvClient}: encodes requests on the caller's thread and passes them to the {@link ClientCore}.
+ */
 final class ClusterClient implements RingKvClient {
 
     private static final io.ringkv.rpc.Consistency LINEARIZABLE = io.ringkv.rpc.Consistency.CONSISTENCY_LINEARIZABLE;
@@ -193,7 +195,7 @@ final class ClusterClient implements RingKvClient {
     private <T> CompletableFuture<T> withMap(Duration timeout, Function<ShardMap, T> task) {
         CompletableFuture<T> future = new CompletableFuture<>();
         core.run(() -> {
-            core.owe(future, timeout, () -> future.completeExceptionally(core.noRoute()));
+            core.track(future, timeout, () -> future.completeExceptionally(core.noRoute()));
             core.whenMapKnown(future, () -> completeWith(future, task));
         });
         return future;

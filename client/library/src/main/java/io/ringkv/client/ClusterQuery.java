@@ -16,9 +16,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks one process of the cluster after another until one answers, or says no for good. On the client's loop.
+ * Sends a call to one process of the cluster after another, until one replies or returns a permanent error. Runs on the
+ * client's event loop.
  *
- * @param <P> the answer
+ * @param <P> the reply type
  */
 final class ClusterQuery<P> {
 
@@ -28,35 +29,35 @@ final class ClusterQuery<P> {
     private final ClientCore core;
     private final Deadline deadline;
     private final Question<P> question;
-    private final Predicate<RingKvException> mayPass;
+    private final Predicate<RingKvException> isRetryable;
     private final CompletableFuture<P> future = new CompletableFuture<>();
     private @Nullable RingKvException lastFailure;
 
     /**
-     * A query that has not been asked yet.
+     * Creates a query without sending it.
      *
-     * @param mayPass whether another process, or the same one later, may answer instead of failing like this
+     * @param isRetryable whether another process, or the same one later, may succeed after this failure
      */
-    ClusterQuery(ClientCore core, Duration timeout, Question<P> question, Predicate<RingKvException> mayPass) {
+    ClusterQuery(ClientCore core, Duration timeout, Question<P> question, Predicate<RingKvException> isRetryable) {
         this.core = core;
         this.deadline = Deadline.after(core.loop().clock(), timeout);
         this.question = question;
-        this.mayPass = mayPass;
+        this.isRetryable = isRetryable;
     }
 
     /**
-     * One call.
+     * One attempt of the call.
      *
-     * @param <P> its answer
+     * @param <P> the reply type
      */
     @FunctionalInterface
     interface Question<P> {
-        /** Makes the call on this channel, within this time. */
+        /** Sends the call on the channel with the given timeout. */
         void ask(Channel channel, long timeoutMillis, StreamObserver<P> answer);
     }
 
-    /** Failures of a call that changes nothing when it is repeated, and that may pass. */
-    static boolean isPassing(RingKvException failure) {
+    /** Whether the failure of an idempotent call may be temporary. */
+    static boolean isTransient(RingKvException failure) {
         ErrorFamily family = failure.family();
         return family == ErrorFamily.UNAVAILABLE
                 || family == ErrorFamily.NOT_LEADER
@@ -66,7 +67,7 @@ final class ClusterQuery<P> {
 
     CompletableFuture<P> start() {
         core.run(() -> {
-            core.owe(future);
+            core.track(future);
             attempt();
         });
         return future;
@@ -92,7 +93,7 @@ final class ClusterQuery<P> {
     }
 
     private void failed(RingKvException failure) {
-        if (!mayPass.test(failure)) {
+        if (!isRetryable.test(failure)) {
             future.completeExceptionally(failure);
             return;
         }
@@ -115,7 +116,7 @@ final class ClusterQuery<P> {
 
         @Override
         public void onCompleted() {
-            // The answer came before.
+            // onNext has already completed the future.
         }
     }
 }

@@ -6,17 +6,17 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Answer to {@code compareAndSet} and {@code compareAndDelete}. That the expectation did not hold is an answer, not an
+ * The result of {@code compareAndSet} and {@code compareAndDelete}. A failed expectation is reported here, not as an
  * exception.
  *
- * @param shard shard of the key
- * @param applied whether the expectation held and the change was made
- * @param revision if applied, revision of the change; else the key's present mod revision, 0 if it does not exist
- * @param refusal if not applied, which expectation failed: {@code VALUE_MISMATCH}, {@code REVISION_MISMATCH} or
- *     {@code KEY_EXISTS}
- * @param current if not applied, the key as it was at that moment. May be empty although the key exists: a shard that was
- *     asked twice, because an answer was lost, remembers the revision only; and one that refuses many at once does not send
- *     all of their values. Read the key then.
+ * @param shard the shard that owns the key
+ * @param applied whether the expectation held and the change was applied
+ * @param revision if applied, the revision of the change; otherwise the key's current mod revision, or 0 if it does not
+ *     exist
+ * @param refusal if not applied, the reason: {@code VALUE_MISMATCH}, {@code REVISION_MISMATCH} or {@code KEY_EXISTS}
+ * @param current if not applied, the entry that the expectation was compared with. It can be empty although the key
+ *     exists: a retry after a lost reply returns only the revision, and the failed comparisons of one log entry return
+ *     at most 4 MiB of values in total. Read the key in that case.
  */
 public record CompareAndSetResult(
         ShardId shard, boolean applied, long revision, Optional<ErrorCode> refusal, Optional<KeyValue> current) {

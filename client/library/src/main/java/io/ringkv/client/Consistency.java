@@ -1,14 +1,14 @@
 package io.ringkv.client;
 
-/** What a read may return. */
+/** The consistency level of a read. */
 public enum Consistency {
-    /** The present state: as if all operations happened one after another, at one place. Asks the leader. */
+    /** Returns the latest committed state, as if all operations ran one at a time. Served by the leader. */
     LINEARIZABLE,
     /**
-     * At least as new as all this client, or the owner of a {@link SessionToken} it was given, has written or seen. Any
-     * replica; it waits until it is fresh enough.
+     * Returns a state that includes everything this client has written or read, and everything covered by a
+     * {@link SessionToken} that it has joined. Served by any replica, which first waits until it has caught up.
      */
     SESSION,
-    /** Whatever the asked replica has. The answer says how old it may be. */
+    /** Returns the local state of any replica. The result includes an upper bound on its staleness, if one is known. */
     STALE
 }

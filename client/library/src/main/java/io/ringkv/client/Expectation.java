@@ -2,7 +2,7 @@ package io.ringkv.client;
 
 import java.util.Objects;
 
-/** What must hold of a key for a conditional change to be made, at the moment it is applied. */
+/** The condition of a conditional write. It is evaluated when the write is applied. */
 public sealed interface Expectation {
 
     /** The key exists with exactly this value. */

@@ -4,22 +4,23 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Answer to {@code get}.
+ * The result of {@code get}.
  *
- * @param entry the key with its value; empty if the key does not exist. Without its value if only metadata was asked for
- * @param freshness the state that was read
+ * @param entry the key, its value and its metadata; empty if the key does not exist. The value is omitted if only
+ *     metadata was requested
+ * @param freshness the state of the shard that was read
  */
 public record GetResult(Optional<KeyValue> entry, ReadFreshness freshness) {
 
-    /** Nothing may be null. */
+    /** No component may be null. */
     public GetResult {
         Objects.requireNonNull(entry, "entry");
         Objects.requireNonNull(freshness, "freshness");
     }
 
     /**
-     * The value; empty if the key does not exist. With {@link ReadOptions#metadataOnly} a key that exists gives a value of no
-     * bytes, which says nothing of the real one.
+     * Returns the value, or empty if the key does not exist. With {@link ReadOptions#metadataOnly}, an existing key has
+     * a zero-length value whatever its real value is.
      */
     public Optional<Bytes> value() {
         return entry.map(KeyValue::value);

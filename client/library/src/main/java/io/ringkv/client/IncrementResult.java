@@ -3,9 +3,9 @@ package io.ringkv.client;
 import io.ringkv.common.id.ShardId;
 
 /**
- * Answer to {@code increment}.
+ * The result of {@code increment}.
  *
- * @param shard shard of the key
+ * @param shard the shard that owns the key
  * @param value the new value of the counter
  * @param revision the key's new mod revision
  */

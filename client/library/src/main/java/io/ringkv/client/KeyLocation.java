@@ -8,16 +8,17 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Where a key lives.
+ * The token, shard and servers of a key.
  *
- * @param token position of the key on the ring
- * @param shard the shard whose range holds the token
- * @param leader the server that leads the shard, as far as is known; a hint
- * @param replicas the servers with a replica, in the order of the record; a server whose address is not known is left out
+ * @param token the position of the key on the ring
+ * @param shard the shard whose range contains the token
+ * @param leader the last known leader of the shard; only a hint
+ * @param replicas the servers that hold a replica, in the order of the shard record; servers with an unknown address
+ *     are omitted
  */
 public record KeyLocation(Token token, ShardRecord shard, Optional<ServerRecord> leader, List<ServerRecord> replicas) {
 
-    /** Nothing may be null. */
+    /** No component may be null. */
     public KeyLocation {
         Objects.requireNonNull(token, "token");
         Objects.requireNonNull(shard, "shard");

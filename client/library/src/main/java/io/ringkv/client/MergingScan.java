@@ -23,16 +23,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A scan over all shards: pages of each, merged. Of each shard at most one page is under way and about one is at hand; the
- * next is asked for when half of the present one is used.
+ * Scans all shards by merging their pages. Each shard has at most one page in flight and about one buffered; the next
+ * page is requested when half of the current one is consumed.
  *
- * <p>If the shards are cut anew, or one begins another life, the scan plans again from the key it has come to.
+ * <p>If a shard's range or incarnation changes, the scan plans again from the key it has reached.
  *
- * <p>On the client's loop, but for {@link #nextPage} and {@link #close}.
+ * <p>Runs on the client's event loop, except for {@link #nextPage} and {@link #close}.
  */
 final class MergingScan implements ScanCursor {
 
-    /** Bytes of all shards' pages together, as far as the least page allows. */
+    /** Total size of the pages of all shards, unless the minimum page size requires more. */
     private static final int BUFFER_BYTES = 16 << 20;
 
     private static final int PAGE_BYTES_MIN = 64 << 10;
@@ -43,7 +43,7 @@ final class MergingScan implements ScanCursor {
     private final ScanRequest request;
     private final AtomicBoolean asked = new AtomicBoolean();
 
-    /** Completes when it has failed or was closed. */
+    /** Completes when the scan fails or is closed. */
     private final CompletableFuture<@Nullable Void> end = new CompletableFuture<>();
 
     private final List<ShardPages> shards = new ArrayList<>();
@@ -56,12 +56,12 @@ final class MergingScan implements ScanCursor {
     private boolean planned;
     private boolean ended;
 
-    /** Why it ended early; also when that was between two pages, where nobody waited to be told. */
+    /** Why the scan ended early. Kept because it can fail between two pages, when no caller is waiting. */
     private @Nullable RingKvException failure;
 
     private int pageBytes;
 
-    /** Number of the plan; what belongs to an earlier one is ignored. */
+    /** The number of the current plan. Replies for earlier plans are ignored. */
     private int plan;
 
     private Deadline pageDeadline;
@@ -79,7 +79,7 @@ final class MergingScan implements ScanCursor {
     public CompletableFuture<ScanPage> nextPage() {
         core.checkOpen();
         if (!asked.compareAndSet(false, true)) {
-            throw new IllegalStateException("the page asked for before has not come yet");
+            throw new IllegalStateException("the previous page has not arrived yet");
         }
         CompletableFuture<ScanPage> future = new CompletableFuture<>();
         core.run(() -> begin(future));
@@ -89,7 +89,7 @@ final class MergingScan implements ScanCursor {
     private void begin(CompletableFuture<ScanPage> future) {
         pending = future;
         pageDeadline = Deadline.after(core.loop().clock(), request.timeout());
-        core.owe(future);
+        core.track(future);
         if (failure != null) {
             fail(failure);
         } else if (ended) {
@@ -111,7 +111,7 @@ final class MergingScan implements ScanCursor {
         }
     }
 
-    /** Begins anew with the shards as they are cut now, from the key the scan has come to. */
+    /** Restarts from the key that the scan has reached, using the current shard ranges. */
     private void plan() {
         planning = false;
         ShardMap map = core.router().map();
@@ -137,7 +137,7 @@ final class MergingScan implements ScanCursor {
         plan++;
         lastFailedPlan = reason;
         if (pending == null) {
-            return; // The next page begins with a plan.
+            return; // The next call of nextPage plans again.
         }
         if (pageDeadline.remainingMillis(core.loop().clock()) == 0) {
             fail(reason);
@@ -147,7 +147,7 @@ final class MergingScan implements ScanCursor {
         core.loop().after(TimeUnit.MILLISECONDS.toNanos(PLAN_PAUSE_MILLIS), this::plan);
     }
 
-    /** Takes what is at hand, and asks for more. */
+    /** Moves buffered entries into the page and requests more. */
     private void fill() {
         if (pending == null || ended || !planned) {
             return;
@@ -169,7 +169,7 @@ final class MergingScan implements ScanCursor {
         }
         for (ShardPages shard : List.copyOf(shards)) {
             if (ended) {
-                // One could not ask, which ended the scan.
+                // A request could not be submitted, which ended the scan.
                 return;
             }
             shard.fetchIfLow();
@@ -216,7 +216,7 @@ final class MergingScan implements ScanCursor {
         });
     }
 
-    /** Pages of one shard, as it was cut when the scan was planned. */
+    /** Fetches the pages of one shard, for the range it had when the scan was planned. */
     private final class ShardPages {
 
         private final int index;
@@ -264,10 +264,11 @@ final class MergingScan implements ScanCursor {
             if (ofPlan != plan || ended) {
                 return;
             }
-            // A shard that was cut meanwhile answers for its new range only; the rest is elsewhere.
+            // A shard whose range has changed returns only its new range; other shards own the rest.
             if (answeredBy.incarnation() != record.incarnation()
                     || !answeredBy.range().equals(record.range())) {
-                planAgain(new RingKvException(ErrorCode.STALE_EPOCH, "The shards are cut anew"));
+                planAgain(new RingKvException(
+                        ErrorCode.STALE_EPOCH, "The range or incarnation of a shard changed during the scan"));
                 return;
             }
             try {
@@ -283,7 +284,7 @@ final class MergingScan implements ScanCursor {
                 fail(e);
                 return;
             } catch (InvalidProtocolBufferException e) {
-                fail(new RingKvException(ErrorCode.MALFORMED_FRAME, "The body of an answer is malformed", e));
+                fail(new RingKvException(ErrorCode.MALFORMED_FRAME, "The reply has a malformed body", e));
                 return;
             }
             fill();

@@ -32,17 +32,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A read of several keys: one request per shard, or several where its keys or their values are too many for one. If shards
- * are cut anew meanwhile, the keys concerned are grouped again.
+ * Reads several keys with one request per shard, or more if the keys or values do not fit into one. If shard ranges
+ * change meanwhile, the affected keys are regrouped.
  *
- * <p>On the client's loop, after {@link #start}.
+ * <p>Runs on the client's event loop after {@link #start}.
  */
 final class MultiGet {
 
-    /** Requests with more keys than this may have large answers: they go by the stream for large things. */
+    /** Requests with more keys than this may have large replies, so they use the bulk stream. */
     private static final int SMALL_KEYS = 16;
 
-    /** Bytes of keys in one request. */
+    /** Maximum total size of the keys in one request. */
     private static final int KEY_BYTES_MAX = Limits.MAX_OPERATION_BYTES / 2;
 
     private static final long REGROUP_PAUSE_MILLIS = 50;
@@ -55,7 +55,7 @@ final class MultiGet {
     private final Map<Bytes, KeyValue> found = new HashMap<>();
     private final List<ReadFreshness> freshness = new ArrayList<>();
     private int parts;
-    /** Why keys wait to be grouped again; null if none do. */
+    /** Why keys are waiting to be regrouped; null if none are. */
     private @Nullable RingKvException waitsFor;
 
     MultiGet(ClientCore core, List<Bytes> keys, ReadOptions options) {
@@ -68,7 +68,7 @@ final class MultiGet {
 
     CompletableFuture<MultiGetResult> start() {
         core.run(() -> {
-            core.owe(future, options.timeout(), this::expire);
+            core.track(future, options.timeout(), this::expire);
             core.whenMapKnown(future, () -> send(List.copyOf(keys)));
         });
         return future;
@@ -84,7 +84,7 @@ final class MultiGet {
                         ? core.noRoute()
                         : new RingKvException(
                                 ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED,
-                                "Not all of the " + keys.size() + " keys were answered within "
+                                "Not all of the " + keys.size() + " keys were read within "
                                         + options.timeout().toMillis() + " ms"));
     }
 
@@ -124,7 +124,7 @@ final class MultiGet {
     private void sendPart(ShardId shard, List<Bytes> part) {
         long remainingMillis = deadline.remainingMillis(core.loop().clock());
         if (remainingMillis == 0) {
-            // Not left out: a key without an answer would look like one that does not exist.
+            // Fail instead of skipping: a key without a reply would look like a missing key.
             expire();
         }
         if (future.isDone()) {
@@ -170,7 +170,7 @@ final class MultiGet {
         }
     }
 
-    /** Tries again by the map as it will be in a moment. */
+    /** Retries after a short pause, with the shard map known by then. */
     private void regroup(List<Bytes> again, RingKvException reason) {
         waitsFor = reason;
         parts++;
@@ -222,7 +222,7 @@ final class MultiGet {
             } catch (RingKvException e) {
                 fail(e);
             } catch (InvalidProtocolBufferException e) {
-                fail(new RingKvException(ErrorCode.MALFORMED_FRAME, "The body of an answer is malformed", e));
+                fail(new RingKvException(ErrorCode.MALFORMED_FRAME, "The reply has a malformed body", e));
             }
             completeIfDone();
         }

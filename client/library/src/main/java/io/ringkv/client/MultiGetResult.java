@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Answer to {@code multiGet}. The keys of one {@link ReadFreshness} were read in one state of their shard; different ones
- * are not one snapshot.
+ * The result of {@code multiGet}. The keys covered by one {@link ReadFreshness} come from one state of their shard; the
+ * result as a whole is not a snapshot.
  *
- * @param entries the keys that exist, in the order they were asked for
- * @param freshness the states that were read, in the order of shards
+ * @param entries the keys that exist, in the order requested
+ * @param freshness the states that were read, ordered by shard
  */
 public record MultiGetResult(Map<Bytes, KeyValue> entries, List<ReadFreshness> freshness) {
 
-    /** Nothing may be null. */
+    /** No component may be null. */
     public MultiGetResult {
         entries = Collections.unmodifiableMap(new LinkedHashMap<>(entries));
         freshness = List.copyOf(freshness);

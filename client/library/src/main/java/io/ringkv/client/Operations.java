@@ -15,7 +15,7 @@ import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.ScanOp;
 import java.util.Collection;
 
-/** Encodes arguments as the operations of the protocol, once, after checking them. */
+/** Validates arguments and encodes them as protocol operations, once per request. */
 final class Operations {
 
     private Operations() {}
@@ -98,7 +98,7 @@ final class Operations {
         };
     }
 
-    /** A conditional change without its change. */
+    /** Builds the key and the condition of a conditional write. */
     static CompareAndSetOp.Builder condition(Bytes key, Expectation expectation) {
         LimitChecks.checkKeyLength(key.size());
         CompareAndSetOp.Builder operation = CompareAndSetOp.newBuilder().setKey(view(key));
@@ -113,7 +113,7 @@ final class Operations {
         return operation;
     }
 
-    /** The bytes without a copy. */
+    /** Wraps the bytes without copying them. */
     static ByteString view(Bytes bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes.array());
     }

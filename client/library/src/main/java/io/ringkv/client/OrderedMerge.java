@@ -8,10 +8,10 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges ordered sources, which deliver in pieces, into one order. Gives nothing while a source that may have more has
- * nothing at hand, because its next key may be the smallest.
+ * Merges sorted sources that deliver their entries in chunks. Returns nothing while an unfinished source has an empty
+ * buffer, because its next key may be the smallest.
  *
- * <p>Pure state; used by one thread.
+ * <p>Does no I/O. Not thread-safe.
  */
 final class OrderedMerge {
 
@@ -27,10 +27,10 @@ final class OrderedMerge {
     }
 
     /**
-     * A piece of a source came.
+     * Adds a chunk from a source.
      *
-     * @param entries in order, after all that the source gave before
-     * @param last whether the source has no more
+     * @param entries sorted, and greater than all earlier entries of the source
+     * @param last whether this is the source's last chunk
      */
     void add(int index, List<KeyValue> entries, boolean last) {
         Source source = sources.get(index);
@@ -70,7 +70,7 @@ final class OrderedMerge {
         return starving == 0 && ready.isEmpty();
     }
 
-    /** Number of entries of a source at hand. */
+    /** Returns the number of buffered entries of a source. */
     int buffered(int index) {
         return sources.get(index).entries.size();
     }

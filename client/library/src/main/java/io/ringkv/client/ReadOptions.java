@@ -6,11 +6,11 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * How to read. Immutable; every {@code with} method returns a changed copy.
+ * The options of a read. Immutable; each {@code with} method returns a modified copy.
  *
- * @param consistency what the read may return; default {@link Consistency#LINEARIZABLE}
- * @param timeout 1 ms to 5 min within which the answer must come; default 5 s
- * @param metadataOnly leave values out of the answer; default false
+ * @param consistency the consistency level; default {@link Consistency#LINEARIZABLE}
+ * @param timeout the timeout, including retries; 1 ms to 5 min, default 5 s
+ * @param metadataOnly whether to omit values from the result; default false
  */
 public record ReadOptions(Consistency consistency, Duration timeout, boolean metadataOnly) {
 
@@ -23,22 +23,22 @@ public record ReadOptions(Consistency consistency, Duration timeout, boolean met
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
     }
 
-    /** The defaults. */
+    /** Returns the default options. */
     public static ReadOptions defaults() {
         return DEFAULTS;
     }
 
-    /** The same with another consistency. */
+    /** Returns a copy with the given consistency level. */
     public ReadOptions withConsistency(Consistency changed) {
         return new ReadOptions(changed, timeout, metadataOnly);
     }
 
-    /** The same with another time limit. */
+    /** Returns a copy with the given timeout. */
     public ReadOptions withTimeout(Duration changed) {
         return new ReadOptions(consistency, changed, metadataOnly);
     }
 
-    /** The same without, or with, values. */
+    /** Returns a copy that omits values if the argument is true. */
     public ReadOptions withMetadataOnly(boolean changed) {
         return new ReadOptions(consistency, timeout, changed);
     }

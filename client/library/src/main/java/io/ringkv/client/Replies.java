@@ -13,21 +13,21 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Turns answers into results. What the caller may keep is copied out of the message, which is as large as the frame it
- * came in.
+ * Converts replies into results. Data that the caller may keep is copied, because a reply keeps its whole frame in
+ * memory.
  */
 final class Replies {
 
     private Replies() {}
 
-    /** Makes a result of an answer. */
+    /** Converts a reply into a result. */
     @FunctionalInterface
     interface Reader<T> {
 
         /**
-         * The result.
+         * Returns the result.
          *
-         * @throws RingKvException if the answer is a failure to the caller
+         * @throws RingKvException if the reply is an error
          * @throws InvalidProtocolBufferException if the body is malformed
          */
         T read(Reply reply, ShardRecord shard) throws InvalidProtocolBufferException;
@@ -96,7 +96,7 @@ final class Replies {
                 entry.getVersion());
     }
 
-    /** Throws what an answer that is no success says. */
+    /** Throws the error that the reply carries, if any. */
     static void succeed(Reply reply) {
         if (reply.getCode() != 0) {
             throw RingKvException.fromWire(reply.getCode(), reply.getMessage(), reply.getRetryAfterMillis());

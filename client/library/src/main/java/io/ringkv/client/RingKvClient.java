@@ -7,40 +7,41 @@ import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A connection to a RingKV cluster. One instance per process is enough: it is safe for use by any thread, keeps one
- * connection to each server it needs, and puts what its callers ask at the same time into common messages.
+ * An asynchronous client of a RingKV cluster. One instance per process is enough: it is thread-safe, keeps one
+ * connection to each server it needs, and batches concurrent requests.
  *
- * <p><b>Outcome.</b> A future completes within the time limit of its options (plus a few milliseconds), with a result or a
- * {@link io.ringkv.common.error.RingKvException}. A write that fails with a code of the family {@code OUTCOME_UNKNOWN} may
- * or may not have been applied, and may not yet be; any other failure means that it was not applied and never will be.
- * A write takes effect at most once, whatever is retried inside.
+ * <p><b>Outcome.</b> A future completes within the timeout of its options (plus a few milliseconds), with a result or a
+ * {@link io.ringkv.common.error.RingKvException}. A write that fails with a code of the family {@code OUTCOME_UNKNOWN}
+ * may or may not have been applied, and may still be applied later. The same caution applies to {@code INTERNAL}. Any
+ * other failure means that the write was not applied and never will be. A write takes effect at most once, however
+ * often the client retries it.
  *
- * <p><b>Order.</b> An operation that starts after another one completed sees its effect. Two that were under way at the
- * same time may take effect in either order.
+ * <p><b>Order.</b> An operation that starts after another one completed sees its effect. Concurrent operations may take
+ * effect in either order.
  *
- * <p><b>Threads.</b> Futures complete on the thread of an event loop: what is chained to them must not block; use the
+ * <p><b>Threads.</b> Futures complete on an event loop thread, so dependent stages must not block; use the
  * {@code Async} methods of {@link CompletableFuture}, or {@link #blocking}. Cancelling a future does not stop the
- * operation. Arguments that break a limit are refused by an exception of the method itself,
- * and so is everything once the client was closed.
+ * operation. A method throws directly, instead of returning a failed future, if an argument exceeds a limit or the
+ * client is closed.
  *
- * <p><b>Memory.</b> The number and bytes of unanswered requests are limited, see {@link ClientOptions}; beyond, a request
- * is refused by an exception of the method itself, CLIENT_QUEUE_FULL.
+ * <p><b>Memory.</b> {@link ClientOptions} limits the number and total size of outstanding requests. Beyond these
+ * limits, a method throws CLIENT_QUEUE_FULL directly.
  */
 public interface RingKvClient extends AutoCloseable {
 
     /**
-     * Makes a client. Does not wait for the cluster: the first requests do, within their time limit.
+     * Creates a client without waiting for the cluster. The first requests wait for it, within their timeouts.
      *
-     * @throws io.ringkv.common.error.RingKvException if an option is not valid
+     * @throws io.ringkv.common.error.RingKvException if an option is invalid
      */
     static RingKvClient connect(ClientOptions options) {
         return new ClusterClient(ClientCore.start(options));
     }
 
-    /** The same client for callers that wait. */
+    /** Returns a blocking view of this client. */
     BlockingRingKvClient blocking();
 
-    /** Reads a key, linearizably. */
+    /** Reads a key with linearizable consistency. */
     default CompletableFuture<GetResult> get(Bytes key) {
         return get(key, ReadOptions.defaults());
     }
@@ -48,12 +49,12 @@ public interface RingKvClient extends AutoCloseable {
     /** Reads a key. */
     CompletableFuture<GetResult> get(Bytes key, ReadOptions options);
 
-    /** Reads several keys, linearizably each; they may lie on any shards. */
+    /** Reads several keys from any shards. Each key is read with linearizable consistency. */
     default CompletableFuture<MultiGetResult> multiGet(Collection<Bytes> keys) {
         return multiGet(keys, ReadOptions.defaults());
     }
 
-    /** Reads several keys; they may lie on any shards. Fails as a whole if one shard cannot be read. */
+    /** Reads several keys from any shards. The whole read fails if one shard cannot be read. */
     CompletableFuture<MultiGetResult> multiGet(Collection<Bytes> keys, ReadOptions options);
 
     /** Sets the value of a key, whether it exists or not. */
@@ -64,12 +65,12 @@ public interface RingKvClient extends AutoCloseable {
     /** Sets the value of a key, whether it exists or not. */
     CompletableFuture<PutResult> put(Bytes key, Bytes value, WriteOptions options);
 
-    /** Removes a key; that it does not exist is no error. */
+    /** Removes a key. A missing key is not an error. */
     default CompletableFuture<DeleteResult> delete(Bytes key) {
         return delete(key, WriteOptions.defaults());
     }
 
-    /** Removes a key; that it does not exist is no error. */
+    /** Removes a key. A missing key is not an error. */
     CompletableFuture<DeleteResult> delete(Bytes key, WriteOptions options);
 
     /** Sets the value of a key if the expectation holds when it is applied. */
@@ -96,53 +97,59 @@ public interface RingKvClient extends AutoCloseable {
 
     /**
      * Adds to a 64-bit counter that is stored as decimal text; a key that does not exist counts as 0. Fails with
-     * COUNTER_OVERFLOW or NOT_A_COUNTER, and changes nothing then.
+     * COUNTER_OVERFLOW or NOT_A_COUNTER without changing anything.
      */
     CompletableFuture<IncrementResult> increment(Bytes key, long delta, WriteOptions options);
 
-    /** Applies several changes to one shard, all or none. */
+    /** Applies several writes to one shard atomically. */
     default CompletableFuture<BatchResult> batch(Batch batch) {
         return batch(batch, WriteOptions.defaults());
     }
 
-    /** Applies several changes to one shard, all or none. Fails with BATCH_SPANS_SHARDS if the keys lie on several. */
+    /**
+     * Applies several writes to one shard atomically. Fails with BATCH_SPANS_SHARDS if the keys belong to several
+     * shards.
+     */
     CompletableFuture<BatchResult> batch(Batch batch, WriteOptions options);
 
-    /** Starts a scan over all shards, in the order of keys. Nothing is sent before the first page is asked for. */
+    /** Starts a scan over all shards, in key order. Nothing is sent until the first page is requested. */
     ScanCursor scan(ScanRequest request);
 
-    /** The shard map as known now; waits for the first one, 5 s at most. */
+    /** Returns the client's current shard map. Waits up to 5 s for the first one. */
     CompletableFuture<ShardMap> shardMap();
 
-    /** Where a key lives, by the shard map as known now; waits for the first one, 5 s at most. */
+    /** Locates a key in the client's current shard map. Waits up to 5 s for the first map. */
     CompletableFuture<KeyLocation> locate(Bytes key);
 
-    /** What operators ask of the shard manager. */
+    /** Returns the interface for administrative requests to the shard manager. */
     ClusterAdmin admin();
 
-    /** State of the cluster, as its manager, or else the process that was asked, sees it; see {@code cluster.proto}. */
+    /**
+     * Returns the status of the cluster as the manager sees it or, if the manager has no leader, as the contacted
+     * process sees it. See {@code cluster.proto}.
+     */
     default CompletableFuture<ClusterStatus> status() {
         return status(ReadOptions.defaults());
     }
 
-    /** State of the cluster; of the options only the time limit matters. */
+    /** Returns the status of the cluster. Only the timeout of the options is used. */
     CompletableFuture<ClusterStatus> status(ReadOptions options);
 
     /**
-     * What this client has written and seen so far; SESSION reads of a client that was given it are at least as new. Fails
-     * with NO_ENDPOINT_REACHABLE if no cluster was reached within 5 s.
+     * Returns a token for everything this client has written or read so far. The SESSION reads of a client that joins
+     * it are at least as recent. Fails with NO_ENDPOINT_REACHABLE if the cluster is not reached within 5 s.
      */
     CompletableFuture<SessionToken> sessionToken();
 
     /**
-     * From now on SESSION reads are at least as new as the token. Fails with SESSION_TOKEN_INVALID if it is of another
-     * cluster.
+     * Makes later SESSION reads at least as recent as the token. Fails with SESSION_TOKEN_INVALID if the token belongs
+     * to another cluster.
      */
     CompletableFuture<Void> joinSession(SessionToken token);
 
     /**
-     * Fails what is unanswered, ends the sessions in which nothing is in doubt, and closes the connections. Waits 1 s at
-     * most. Await your writes first.
+     * Fails outstanding requests, closes the sessions that have no write in doubt, and closes the connections. Waits at
+     * most 1 s. Wait for your writes to complete before calling it.
      */
     @Override
     void close();

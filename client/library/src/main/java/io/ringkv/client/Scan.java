@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /**
- * A {@link ScanCursor} as an iterator that waits for its pages. For one thread. {@link #hasNext} throws a
+ * A blocking iterator over a {@link ScanCursor}. Not thread-safe. {@link #hasNext} throws a
  * {@link io.ringkv.common.error.RingKvException} if a page cannot be read.
  */
 public final class Scan implements Iterator<KeyValue>, AutoCloseable {
@@ -41,7 +41,7 @@ public final class Scan implements Iterator<KeyValue>, AutoCloseable {
         return page.next();
     }
 
-    /** The rest of the scan as a sequential stream; closing it closes the scan. */
+    /** Returns the rest of the scan as a sequential stream. Closing the stream closes the scan. */
     public Stream<KeyValue> stream() {
         int characteristics = Spliterator.ORDERED | Spliterator.DISTINCT | Spliterator.NONNULL;
         return StreamSupport.stream(Spliterators.spliteratorUnknownSize(this, characteristics), false)

@@ -3,25 +3,24 @@ package io.ringkv.client;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A scan under way, over all shards, in the order of keys. Holds a bounded number of entries in memory: at most two pages
- * per shard.
+ * A running scan over all shards, in key order. It buffers at most two pages per shard.
  *
- * <p>A key that exists throughout the scan is returned exactly once; one that is created or deleted meanwhile may or may
- * not be. The scan is not one snapshot of the cluster, nor of a shard: only the page of a shard is.
+ * <p>A key that exists throughout the scan is returned exactly once; a key that is created or deleted meanwhile may or
+ * may not be returned. The scan is not a snapshot of the cluster or of a shard: only each page fetched from a shard is.
  *
- * <p>Safe for use by any thread, one call of {@link #nextPage} at a time.
+ * <p>Thread-safe, but only one call of {@link #nextPage} may be outstanding at a time.
  */
 public interface ScanCursor extends AutoCloseable {
 
     /**
-     * The next page. Fails with a {@link io.ringkv.common.error.RingKvException}; the scan has then ended, and a new one
-     * may go on from the successor of the last key that was returned.
+     * Fetches the next page. If the future fails with a {@link io.ringkv.common.error.RingKvException}, the scan has
+     * ended; a new scan can resume from the successor of the last key returned.
      *
-     * @throws IllegalStateException if the page asked for before has not come yet
+     * @throws IllegalStateException if the previous page has not arrived yet
      */
     CompletableFuture<ScanPage> nextPage();
 
-    /** Ends the scan early and frees what it holds. Not needed after the last page or a failure, and then does nothing. */
+    /** Ends the scan early and frees its buffers. Does nothing after the last page or a failure. */
     @Override
     void close();
 }

@@ -3,10 +3,10 @@ package io.ringkv.client;
 import java.util.List;
 
 /**
- * Part of a scan, in the order of keys.
+ * One page of a scan, in key order.
  *
- * @param entries what was found; may be empty only if nothing is left
- * @param more whether there may be more
+ * @param entries the entries; empty only at the end of the scan
+ * @param more whether more pages may follow
  */
 public record ScanPage(List<KeyValue> entries, boolean more) {
 

@@ -6,17 +6,17 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * What to scan. The three bounds hold together; an empty one does not bound. Immutable; every {@code with} method returns
- * a changed copy.
+ * The bounds and options of a scan. A key must satisfy all three bounds; an empty bound is ignored. Immutable; each
+ * {@code with} method returns a modified copy.
  *
- * @param start first key, inclusive
- * @param end end of the keys, exclusive
- * @param prefix what all keys begin with
- * @param limit most entries to return in all; 0 = no limit
- * @param keysOnly leave values out; default false
- * @param pageEntries most entries in one {@link ScanPage}, 1 to 1000, default 1000
- * @param consistency what each page may return; default {@link Consistency#LINEARIZABLE}
- * @param timeout 1 ms to 5 min for each page; default 5 s
+ * @param start the lower bound, inclusive
+ * @param end the upper bound, exclusive
+ * @param prefix the prefix that keys must have
+ * @param limit maximum total number of entries; 0 for no limit
+ * @param keysOnly whether to omit values; default false
+ * @param pageEntries maximum number of entries in one {@link ScanPage}; 1 to 1000, default 1000
+ * @param consistency the consistency level of each page; default {@link Consistency#LINEARIZABLE}
+ * @param timeout the timeout of each page; 1 ms to 5 min, default 5 s
  */
 public record ScanRequest(
         Bytes start,
@@ -56,54 +56,57 @@ public record ScanRequest(
         }
     }
 
-    /** One byte more than a key is allowed: the successor of the longest key is a bound too. */
+    /** A bound may be one byte longer than a key, to allow the successor of the longest key. */
     private static void checkBound(Bytes bound) {
         if (bound.size() > 1) {
             LimitChecks.checkKeyLength(bound.size() - 1);
         }
     }
 
-    /** All keys. */
+    /** Returns a request for all keys. */
     public static ScanRequest all() {
         return ALL;
     }
 
-    /** The keys that begin with the prefix. */
+    /** Returns a request for the keys that start with the prefix. */
     public static ScanRequest prefix(Bytes prefix) {
         return new ScanRequest(ALL.start, ALL.end, prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout);
     }
 
-    /** The keys from {@code start} to before {@code end}; an empty one does not bound. */
+    /**
+     * Returns a request for the keys from {@code start}, inclusive, to {@code end}, exclusive. An empty bound is
+     * ignored.
+     */
     public static ScanRequest range(Bytes start, Bytes end) {
         return new ScanRequest(start, end, ALL.prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout);
     }
 
-    /** The same from another first key on, such as where an earlier scan ended. */
+    /** Returns a copy with the given lower bound, for example to resume an earlier scan. */
     public ScanRequest withStart(Bytes changed) {
         return new ScanRequest(changed, end, prefix, limit, keysOnly, pageEntries, consistency, timeout);
     }
 
-    /** The same with another limit; 0 = none. */
+    /** Returns a copy with the given limit; 0 for no limit. */
     public ScanRequest withLimit(long changed) {
         return new ScanRequest(start, end, prefix, changed, keysOnly, pageEntries, consistency, timeout);
     }
 
-    /** The same without, or with, values. */
+    /** Returns a copy that omits values if the argument is true. */
     public ScanRequest withKeysOnly(boolean changed) {
         return new ScanRequest(start, end, prefix, limit, changed, pageEntries, consistency, timeout);
     }
 
-    /** The same with pages of another size. */
+    /** Returns a copy with the given page size. */
     public ScanRequest withPageEntries(int changed) {
         return new ScanRequest(start, end, prefix, limit, keysOnly, changed, consistency, timeout);
     }
 
-    /** The same with another consistency. */
+    /** Returns a copy with the given consistency level. */
     public ScanRequest withConsistency(Consistency changed) {
         return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, changed, timeout);
     }
 
-    /** The same with another time limit per page. */
+    /** Returns a copy with the given timeout per page. */
     public ScanRequest withTimeout(Duration changed) {
         return new ScanRequest(start, end, prefix, limit, keysOnly, pageEntries, consistency, changed);
     }

@@ -17,23 +17,23 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * How much of the data its owner has written or seen: per shard, a revision. A {@link Consistency#SESSION} read is at
- * least as new. Handed from one client to another, it lets the second read what the first wrote.
+ * The latest revision of each shard that a client has written or read. A {@link Consistency#SESSION} read is at least
+ * as recent. Passing the token to another client lets that client read the first one's writes.
  *
- * <p>Compact text, safe in file names and URLs. Immutable.
+ * <p>The text form is compact and safe in file names and URLs. Immutable.
  *
- * @param cluster the cluster it speaks about
- * @param revisions highest revision known per shard and incarnation
+ * @param cluster the cluster that the token belongs to
+ * @param revisions the highest known revision of each shard incarnation
  */
 public record SessionToken(ClusterId cluster, Map<ShardLife, Long> revisions) {
 
     private static final String PREFIX = "rkv1_";
 
     /**
-     * One life of a shard: revisions of different lives do not compare.
+     * One incarnation of a shard. Revisions of different incarnations are not comparable.
      *
      * @param shard the shard
-     * @param incarnation its life
+     * @param incarnation the number of the incarnation
      */
     public record ShardLife(ShardId shard, int incarnation) implements Comparable<ShardLife> {
 
@@ -58,7 +58,7 @@ public record SessionToken(ClusterId cluster, Map<ShardLife, Long> revisions) {
         revisions = Collections.unmodifiableMap(new TreeMap<>(revisions));
     }
 
-    /** The token that knows all that either knows. */
+    /** Returns a token with the higher revision of each shard incarnation in the two tokens. */
     public SessionToken merge(SessionToken other) {
         checkCluster(other.cluster);
         Map<ShardLife, Long> merged = new TreeMap<>(revisions);
@@ -67,7 +67,7 @@ public record SessionToken(ClusterId cluster, Map<ShardLife, Long> revisions) {
     }
 
     /**
-     * Checks that the token speaks about this cluster.
+     * Checks that the token belongs to the given cluster.
      *
      * @throws RingKvException SESSION_TOKEN_INVALID
      */
@@ -75,12 +75,12 @@ public record SessionToken(ClusterId cluster, Map<ShardLife, Long> revisions) {
         if (!cluster.equals(expected)) {
             throw new RingKvException(
                     ErrorCode.SESSION_TOKEN_INVALID,
-                    "The session token is of cluster " + cluster + " and this is cluster " + expected);
+                    "The session token belongs to cluster " + cluster + ", but this is cluster " + expected);
         }
     }
 
     /**
-     * Reads the text form.
+     * Parses the text form.
      *
      * @throws RingKvException SESSION_TOKEN_INVALID
      */
@@ -100,7 +100,7 @@ public record SessionToken(ClusterId cluster, Map<ShardLife, Long> revisions) {
             }
             return new SessionToken(cluster, revisions);
         } catch (IllegalArgumentException | IOException e) {
-            throw invalid("is damaged: " + e.getMessage());
+            throw invalid("is malformed: " + e.getMessage());
         }
     }
 
@@ -108,7 +108,7 @@ public record SessionToken(ClusterId cluster, Map<ShardLife, Long> revisions) {
         return new RingKvException(ErrorCode.SESSION_TOKEN_INVALID, "The session token " + problem);
     }
 
-    /** The text form, in ASCII letters, digits, dashes and underscores. */
+    /** Returns the text form, which consists of ASCII letters, digits, dashes and underscores. */
     @Override
     public String toString() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

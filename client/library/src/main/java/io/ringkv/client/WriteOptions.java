@@ -5,10 +5,10 @@ import io.ringkv.common.limit.Limits;
 import java.time.Duration;
 
 /**
- * How to write. Immutable; every {@code with} method returns a changed copy.
+ * The options of a write. Immutable; each {@code with} method returns a modified copy.
  *
- * @param timeout 1 ms to 5 min within which the outcome must be known; default 5 s. The last part of it (a fifth, 1 s at
- *     most) is kept for asking what became of a write that nobody answered.
+ * @param timeout the timeout, including retries; 1 ms to 5 min, default 5 s. The last fifth of it, at most 1 s, is
+ *     reserved for querying the outcome of a write that got no reply.
  */
 public record WriteOptions(Duration timeout) {
 
@@ -20,12 +20,12 @@ public record WriteOptions(Duration timeout) {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
     }
 
-    /** The defaults. */
+    /** Returns the default options. */
     public static WriteOptions defaults() {
         return DEFAULTS;
     }
 
-    /** The same with another time limit. */
+    /** Returns a copy with the given timeout. */
     public WriteOptions withTimeout(Duration changed) {
         return new WriteOptions(changed);
     }

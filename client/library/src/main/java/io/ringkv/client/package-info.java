@@ -1,12 +1,13 @@
 /**
- * The RingKV client library: {@link io.ringkv.client.RingKvClient} with futures, and
- * {@link io.ringkv.client.BlockingRingKvClient} for code that waits.
+ * The RingKV client library: {@link io.ringkv.client.RingKvClient} is asynchronous, and
+ * {@link io.ringkv.client.BlockingRingKvClient} is its blocking view.
  *
- * <p>This package is the public interface. The packages below it are how it works, and may change.
+ * <p>This package is public API. Its sub-packages are internal and may change.
  *
- * <p>Two methods show generated messages of {@code io.ringkv.rpc}. {@link io.ringkv.rpc.ClusterStatus}, the answer of {@code
- * status()}, is stable with all that it holds: fields may be added, but none changes its meaning or goes away. The messages of
- * {@link io.ringkv.client.ClusterAdmin} are made for the commands of operators and may change with any release.
+ * <p>Two methods expose generated messages of {@code io.ringkv.rpc}. {@link io.ringkv.rpc.ClusterStatus}, the result of
+ * {@code status()}, is stable, including its nested messages: fields may be added, but none is removed or changes its
+ * meaning. The messages of {@link io.ringkv.client.ClusterAdmin} exist for the administrative commands and may change
+ * in any release.
  */
 @NullMarked
 package io.ringkv.client;

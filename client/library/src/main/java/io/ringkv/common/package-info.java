@@ -1,5 +1,5 @@
 /**
- * What clients and servers share: identities, ring, shard map, errors, configuration. Depends on no other RingKV package
- * but the generated protocol.
+ * Types shared by clients and servers: ids, the ring, the shard map, errors and limits. Depends on no other RingKV
+ * package except the generated protocol classes.
  */
 package io.ringkv.common;

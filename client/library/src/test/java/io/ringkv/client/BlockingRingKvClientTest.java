@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class BlockingRingKvClientTest {
 
-    /** The fear: every failure shows the event loop, and nobody finds the call that failed. */
+    /** Otherwise every stack trace would show only the event loop, not the call that failed. */
     @Test
     void throwsFailuresWithTheStackOfTheCaller() {
         RingKvException original = CompletableFuture.supplyAsync(() -> RingKvException.builder(ErrorCode.OVERLOADED)
@@ -33,7 +33,7 @@ class BlockingRingKvClientTest {
     }
 
     @Test
-    void keepsTheNumberOfACodeThatIsYoungerThanThisRelease() {
+    void keepsTheNumberOfACodeFromANewerRelease() {
         RingKvException original = RingKvException.fromWire(699, "NEW: from elsewhere.", 0);
 
         RingKvException thrown = catchThrowableOfType(

@@ -45,7 +45,7 @@ final class SessionTokenTest {
     }
 
     @Test
-    void mergingKeepsTheHigherRevisionOfEachLife() {
+    void mergingKeepsTheHigherRevisionOfEachIncarnation() {
         SessionToken left = new SessionToken(CLUSTER, Map.of(life(1, 1), 5L, life(2, 1), 7L));
         SessionToken right = new SessionToken(CLUSTER, Map.of(life(1, 1), 6L, life(2, 2), 1L));
 
@@ -71,7 +71,7 @@ final class SessionTokenTest {
     }
 
     @Test
-    void refusesToSpeakAboutAnotherCluster() {
+    void rejectsATokenOfAnotherCluster() {
         SessionToken token = new SessionToken(CLUSTER, Map.of());
         SessionToken other = new SessionToken(new ClusterId(new UUID(2, 2)), Map.of());
 

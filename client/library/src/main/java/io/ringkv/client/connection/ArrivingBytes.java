@@ -5,13 +5,14 @@ import io.grpc.Metadata;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts what arrives on a connection, also of a message that is not whole yet: over a slow link a large answer takes longer than a
- * server may be silent, and keeps its signs of life waiting. Written by the transport's threads, read by any.
+ * Counts the bytes received on a connection, including those of incomplete messages. Over a slow link, a large reply
+ * can take longer than the idle timeout and delay the heartbeats behind it. Written by transport threads, readable by
+ * any thread.
  */
 final class ArrivingBytes extends ClientStreamTracer.Factory {
     private final AtomicLong count = new AtomicLong();
 
-    /** Grows whenever something has arrived. */
+    /** Increases whenever bytes arrive. */
     long count() {
         return count.get();
     }

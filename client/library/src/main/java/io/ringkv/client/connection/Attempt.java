@@ -4,15 +4,15 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 
 /**
- * One sending of a request to one server. Exactly one of {@link #answered} and {@link #lost} is called, once, on the event
- * loop; but neither for one that was not {@linkplain #isWanted wanted} any more when its turn came.
+ * One attempt to send a request to one server. Exactly one of {@link #answered} and {@link #lost} is called, once, on
+ * the event loop. Neither is called if the attempt is no longer {@linkplain #isWanted wanted} when it is dequeued.
  */
 public abstract class Attempt {
 
-    /** Number on its stream, while it is unanswered. */
+    /** The request id on its stream, while it is outstanding. */
     long id;
 
-    /** Bytes it counts for against the server's credit. */
+    /** The bytes charged against the server's flow-control credit. */
     int creditBytes;
 
     /** For subclasses. */
@@ -21,17 +21,17 @@ public abstract class Attempt {
     /** Whether it is still worth sending. */
     protected abstract boolean isWanted();
 
-    /** Bytes of its body: what makes it large. */
+    /** Returns the size of the request body. */
     protected abstract int bodyBytes();
 
-    /** Whether it travels on the second stream, whatever its size. */
+    /** Whether it uses the bulk stream regardless of its size. */
     protected abstract boolean isBulk();
 
     /**
-     * The request as it leaves now. Called once.
+     * Builds the request just before it is sent. Called once.
      *
-     * @param id number it must carry
-     * @param nowNanos reading of the loop's clock
+     * @param id the request id to use
+     * @param nowNanos the current time of the loop's clock
      */
     protected abstract Request toRequest(long id, long nowNanos);
 
@@ -39,10 +39,10 @@ public abstract class Attempt {
     protected abstract void answered(Reply reply);
 
     /**
-     * No answer will come.
+     * Called when no reply will arrive.
      *
-     * @param sent whether the request left, so that the server may have it
-     * @param reason why, for people
+     * @param sent whether the request was sent, so that the server may have received it
+     * @param reason a human-readable reason
      */
     protected abstract void lost(boolean sent, String reason);
 }

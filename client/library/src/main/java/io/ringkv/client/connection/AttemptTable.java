@@ -6,8 +6,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The unanswered attempts of one stream, by number. A number is the slot in the table and a count of the slot's uses, so
- * that finding one costs no hashing and a late answer to an earlier use finds nothing. Used by one thread.
+ * The outstanding attempts of one stream, indexed by request id. An id combines a slot of the table with the slot's use
+ * count, so a lookup needs no hashing and a late reply for an earlier use finds nothing. Not thread-safe.
  */
 final class AttemptTable {
 
@@ -31,7 +31,7 @@ final class AttemptTable {
         return size;
     }
 
-    /** Adds an attempt and gives it its number, which is never 0. */
+    /** Adds an attempt and assigns its id, which is never 0. */
     void add(Attempt attempt) {
         if (freeCount == 0) {
             grow();
@@ -43,7 +43,7 @@ final class AttemptTable {
         size++;
     }
 
-    /** Takes out the attempt with this number; null if there is none, or not any more. */
+    /** Removes and returns the attempt with this id; null if there is none. */
     @Nullable
     Attempt remove(long id) {
         int slot = (int) (id & SLOT_MASK);
@@ -60,7 +60,7 @@ final class AttemptTable {
         return attempt;
     }
 
-    /** Takes out all attempts, in the order of their slots. */
+    /** Removes and returns all attempts, in slot order. */
     List<Attempt> removeAll() {
         List<Attempt> all = new ArrayList<>(size);
         for (Attempt attempt : attempts.clone()) {

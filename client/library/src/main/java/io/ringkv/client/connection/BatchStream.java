@@ -27,30 +27,30 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * One batch stream to a server, from its hello to its end. Attempts wait in a queue until the server's welcome, its credit
- * and the transport let them leave; {@link #flush} sends all that may, in as few frames as possible.
+ * One batch stream to a server. Attempts are queued until the server has sent its welcome, credit is available and the
+ * transport is ready; {@link #flush} then sends them in as few frames as possible.
  *
- * <p>All on the event loop, where the transport's callbacks are brought if they come from elsewhere.
+ * <p>Runs on the event loop. Transport callbacks from other threads are moved there.
  */
 final class BatchStream {
 
     static final int PROTOCOL = 1;
 
-    /** Bytes of a request beside its own: tag and length in the frame. */
+    /** The framing overhead of a request: its tag and length. */
     private static final int REQUEST_OVERHEAD_BYTES = 8;
 
     private static final int LEAST_CREDIT_BYTES = 64 << 10;
 
-    /** Who is told of the life of a stream. */
+    /** Receives the lifecycle events of a stream. */
     interface Owner {
 
         /** The server welcomed the client. */
         void opened(BatchStream stream, long ringEpoch);
 
         /** The server has a newer shard map. */
-        void ringEpochHeard(BatchStream stream, long ringEpoch);
+        void ringEpochReported(BatchStream stream, long ringEpoch);
 
-        /** The stream is over; its attempts are told after this. */
+        /** The stream has ended. Its attempts are notified after this call. */
         void ended(BatchStream stream, RingKvException reason);
     }
 
@@ -62,7 +62,7 @@ final class BatchStream {
     private final ClientCall<ClientFrame, ServerFrame> call;
     private final Deque<Attempt> queue = new ArrayDeque<>();
     private final AttemptTable unanswered = new AttemptTable();
-    private final IdleTimer silence;
+    private final IdleTimer idle;
     private final ArrivingBytes arriving;
     private final long welcomeMillisMax;
     private long arrivedBytes;
@@ -92,17 +92,17 @@ final class BatchStream {
         this.arriving = arriving;
         this.call = channel.newCall(KvMethods.stream(), CallOptions.DEFAULT.withStreamTracerFactory(arriving));
         this.heartbeatNanos = TimeUnit.MILLISECONDS.toNanos(settings.heartbeatMillis());
-        this.silence = new IdleTimer(TimeUnit.MILLISECONDS.toNanos(settings.tickMillis()), clock.nanos());
+        this.idle = new IdleTimer(TimeUnit.MILLISECONDS.toNanos(settings.tickMillis()), clock.nanos());
         this.sentAtNanos = clock.nanos();
     }
 
     /**
      * Opens a stream.
      *
-     * @param cluster cluster the server must belong to
-     * @param welcomeMillisMax how long the server may be silent before its welcome
-     * @param arriving of all streams of the connection
-     * @param loop runs what the transport reports from other threads
+     * @param cluster the cluster that the server must belong to
+     * @param welcomeMillisMax the idle timeout until the server's welcome arrives
+     * @param arriving the counter shared by all streams of the connection
+     * @param loop runs the transport's callbacks
      */
     static BatchStream open(
             ManagedChannel channel,
@@ -140,19 +140,15 @@ final class BatchStream {
         }
     }
 
-    boolean isEnded() {
-        return ended;
-    }
-
     /** Whether nothing is queued or unanswered. */
     boolean isIdle() {
         return queue.isEmpty() && unanswered.size() == 0;
     }
 
-    /** Sends what may leave now. */
+    /** Sends as many queued attempts as flow control allows. */
     void flush() {
         while (welcomed && !ended && !queue.isEmpty() && call.isReady() && sendFrame()) {
-            // Another frame, as long as there is something to put into it.
+            // Keep sending frames while there are requests for them.
         }
     }
 
@@ -170,7 +166,7 @@ final class BatchStream {
                 queue.removeFirst();
                 continue;
             }
-            // Whatever the credit, one request may be under way, or a large one would wait for ever.
+            // One request may always be in flight; otherwise a request larger than the credit would never be sent.
             if (unansweredBytes > 0 && unansweredBytes + attempt.bodyBytes() > creditBytes) {
                 break;
             }
@@ -192,22 +188,22 @@ final class BatchStream {
         return true;
     }
 
-    /** Keeps the stream alive and notices when the other side is not. */
+    /** Sends heartbeats and detects an unresponsive server. */
     void tick(long nowNanos) {
         if (ended) {
             return;
         }
         if (arriving.count() != arrivedBytes) {
             arrivedBytes = arriving.count();
-            silence.heard();
+            idle.reset();
         }
         long millisMax = welcomed ? settings.silenceMillisMax() : welcomeMillisMax;
-        if (silence.count(nowNanos) >= TimeUnit.MILLISECONDS.toNanos(millisMax)) {
+        if (idle.count(nowNanos) >= TimeUnit.MILLISECONDS.toNanos(millisMax)) {
             end(new RingKvException(
-                    ErrorCode.CONNECTION_LOST, "Nothing was heard of server " + server + " for " + millisMax + " ms"));
+                    ErrorCode.CONNECTION_LOST, "Server " + server + " did not respond for " + millisMax + " ms"));
             return;
         }
-        // What nobody waits for any more must not pile up behind a server that takes nothing.
+        // Abandoned attempts must not pile up while the server is not reading.
         queue.removeIf(attempt -> !attempt.isWanted());
         if (welcomed && nowNanos - sentAtNanos >= heartbeatNanos && call.isReady()) {
             sentAtNanos = nowNanos;
@@ -215,14 +211,14 @@ final class BatchStream {
         }
     }
 
-    /** Ends the stream; every attempt on it is told. */
+    /** Ends the stream and notifies all its attempts. */
     void end(RingKvException reason) {
         if (ended) {
             return;
         }
         ended = true;
         call.cancel(reason.getMessage(), null);
-        // First, so that what is tried again at once goes elsewhere.
+        // Notify the owner first, so that immediate retries go to another server.
         owner.ended(this, reason);
         String text = String.valueOf(reason.getMessage());
         for (Attempt attempt : unanswered.removeAll()) {
@@ -239,7 +235,7 @@ final class BatchStream {
         if (ended) {
             return;
         }
-        silence.heard();
+        idle.reset();
         if (frame.hasFailure()) {
             end(FailureStatus.fromMessage(frame.getFailure()));
             return;
@@ -258,7 +254,7 @@ final class BatchStream {
             return;
         }
         if (frame.getRingEpoch() != 0) {
-            owner.ringEpochHeard(this, frame.getRingEpoch());
+            owner.ringEpochReported(this, frame.getRingEpoch());
         }
         call.request(1);
         flush();
@@ -267,13 +263,15 @@ final class BatchStream {
     private void welcome(Welcome welcome, ClusterId cluster) {
         if (!welcome.getClusterId().equals(IdMessages.toBytes(cluster))) {
             end(new RingKvException(
-                    ErrorCode.WRONG_CLUSTER, "The server that answers for " + server + " is of another cluster"));
+                    ErrorCode.WRONG_CLUSTER,
+                    "The process at the address of server " + server + " belongs to another cluster"));
             return;
         }
         if (welcome.getServerId() != server.value()) {
             end(new RingKvException(
                     ErrorCode.WRONG_SERVER,
-                    "Server " + new ServerId(welcome.getServerId()) + " answers where " + server + " was"));
+                    "Server " + new ServerId(welcome.getServerId()) + " is listening at the address of server "
+                            + server));
             return;
         }
         welcomed = true;
@@ -285,7 +283,7 @@ final class BatchStream {
         owner.opened(this, welcome.getRingEpoch());
     }
 
-    /** Brings the transport's callbacks to the loop; almost always they are there already. */
+    /** Moves the transport's callbacks to the event loop, where they almost always run already. */
     private final class Listener extends ClientCall.Listener<ServerFrame> {
 
         private final Executor loop;

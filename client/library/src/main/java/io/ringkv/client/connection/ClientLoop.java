@@ -4,14 +4,14 @@ import io.ringkv.common.time.NanoClock;
 import java.util.concurrent.Executor;
 
 /**
- * The one thread on which all state of a client lives, and its clock.
+ * The single thread that owns all state of a client, and its clock.
  *
- * <p>As an {@link Executor} it runs a task at once if it is called on its own thread, and else hands it over. Other threads
- * get a {@link io.ringkv.common.error.RingKvException} CLIENT_CLOSED once the thread has ended.
+ * <p>As an {@link Executor}, it runs a task immediately when called on its own thread and queues it otherwise. After
+ * the thread has ended, other threads get a {@link io.ringkv.common.error.RingKvException} with CLIENT_CLOSED.
  */
 public interface ClientLoop extends Executor {
 
-    /** Runs a task in the loop's present or next turn, after what is queued already; never at once. */
+    /** Queues a task behind those already queued. Never runs it inline. */
     void later(Runnable task);
 
     /** Runs a task after a pause. */
@@ -20,10 +20,10 @@ public interface ClientLoop extends Executor {
     /** Clock for deadlines and pauses. */
     NanoClock clock();
 
-    /** A task that waits for its time. */
+    /** A scheduled task. */
     @FunctionalInterface
     interface Timer {
-        /** Forgets it, if it has not run. On the loop. */
+        /** Cancels the task if it has not run. Must be called on the loop. */
         void cancel();
     }
 }

@@ -8,21 +8,21 @@ import io.ringkv.common.limit.Limits;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection to a server, from its first stream to its end. Each of its two streams is opened when
- * something is to be sent on it. If one stream ends, both do: a new connection is a new start.
+ * A connection to one server. Each of its two streams is opened on first use. If one stream ends, the whole connection
+ * ends.
  */
 final class Connection implements BatchStream.Owner {
 
-    /** Who is told of the life of a connection. */
+    /** Receives the lifecycle events of a connection. */
     interface Owner {
 
         /** The server welcomed the client. */
         void opened(Connection connection);
 
         /** The server has a shard map of this epoch. */
-        void ringEpochHeard(ServerId server, long ringEpoch);
+        void ringEpochReported(ServerId server, long ringEpoch);
 
-        /** The connection is over; its attempts are told after this. */
+        /** The connection has ended. Its attempts are notified after this call. */
         void ended(Connection connection, RingKvException reason);
     }
 
@@ -43,7 +43,7 @@ final class Connection implements BatchStream.Owner {
     private @Nullable BatchStream bulk;
     private boolean ended;
 
-    /** @param channel to the server; belongs to this connection from now on */
+    /** @param channel the channel to the server; the connection takes ownership of it */
     Connection(ManagedChannel channel, ServerId server, StreamOpener opener, Owner owner) {
         this.channel = channel;
         this.server = server;
@@ -61,8 +61,8 @@ final class Connection implements BatchStream.Owner {
         (large ? bulkStream() : smallStream()).enqueue(attempt);
     }
 
-    /** Says hello although there is nothing to send. */
-    void greet() {
+    /** Opens a stream without a request, to probe the server. */
+    void probe() {
         smallStream();
     }
 
@@ -118,7 +118,7 @@ final class Connection implements BatchStream.Owner {
         channel.shutdownNow();
     }
 
-    /** Ends the connection because nobody needs it any more. */
+    /** Closes the connection because it is no longer needed. */
     void close() {
         end(new RingKvException(ErrorCode.CLIENT_CLOSED, "The client was closed"));
     }
@@ -126,12 +126,12 @@ final class Connection implements BatchStream.Owner {
     @Override
     public void opened(BatchStream stream, long ringEpoch) {
         owner.opened(this);
-        owner.ringEpochHeard(server, ringEpoch);
+        owner.ringEpochReported(server, ringEpoch);
     }
 
     @Override
-    public void ringEpochHeard(BatchStream stream, long ringEpoch) {
-        owner.ringEpochHeard(server, ringEpoch);
+    public void ringEpochReported(BatchStream stream, long ringEpoch) {
+        owner.ringEpochReported(server, ringEpoch);
     }
 
     @Override

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.DistributionSummary;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/** Counts what connections do; safe for use by any thread. */
+/** The metrics of a client's connections. Thread-safe. */
 public final class ConnectionMetrics {
 
     private final DistributionSummary frameRequests;
@@ -17,10 +17,10 @@ public final class ConnectionMetrics {
                 .description("Requests per frame sent to a server")
                 .register(registry);
         this.opened = Counter.builder("ringkv_client_connections_opened_total")
-                .description("Batch streams that a server welcomed")
+                .description("Batch streams accepted by a server")
                 .register(registry);
         this.lost = Counter.builder("ringkv_client_connections_lost_total")
-                .description("Connections that ended or could not be made")
+                .description("Connections that ended or could not be established")
                 .register(registry);
     }
 

@@ -3,7 +3,7 @@ package io.ringkv.client.connection;
 import io.grpc.ManagedChannel;
 import io.ringkv.rpc.support.HostPort;
 
-/** Makes channels whose callbacks run on the client's loop. */
+/** Creates channels whose callbacks run on the client's event loop. */
 @FunctionalInterface
 public interface Connector {
 

@@ -1,8 +1,8 @@
 package io.ringkv.client.connection;
 
 /**
- * How long the other side has been silent, in time during which this side was awake: a process that was stopped or paused
- * must not take its own sleep for the silence of others. Used by one thread.
+ * Measures how long a peer has been idle, counting only time in which this process was running. A process that was
+ * paused must not blame its peers for the pause. Not thread-safe.
  */
 public final class IdleTimer {
 
@@ -16,12 +16,12 @@ public final class IdleTimer {
         this.countedAtNanos = nowNanos;
     }
 
-    /** Something was heard. */
-    public void heard() {
+    /** Resets the timer because something was received. */
+    public void reset() {
         silentNanos = 0;
     }
 
-    /** Adds the time since the last call, but at most two ticks, and returns the sum since something was heard. */
+    /** Adds the time since the last call, capped at two ticks, and returns the total since the last reset. */
     public long count(long nowNanos) {
         silentNanos += Math.min(Math.max(0, nowNanos - countedAtNanos), tickNanosMax);
         countedAtNanos = nowNanos;

@@ -20,13 +20,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections to all servers. One is made when something is to be sent to its server; one that ended is not made again
- * before a pause, during which its server is not {@linkplain #isUsable usable}.
+ * Manages the connections to all servers. A connection is opened on first use. After it ends, it is not reopened until
+ * a backoff has passed, during which its server is not {@linkplain #isUsable usable}.
  *
- * <p>A server that refuses a connection costs a request next to nothing; one that is frozen or cut off costs it the whole time of
- * silence. So a server that fell silent is greeted without any request, and is not usable until it has answered.
+ * <p>A refused connection costs a request almost nothing, but a frozen or partitioned server costs it the whole idle
+ * timeout. An unresponsive server is therefore probed in the background and is not usable until it replies.
  *
- * <p>All on the client's loop.
+ * <p>Runs on the client's event loop.
  */
 public final class ServerLinks implements Transport {
 
@@ -35,10 +35,10 @@ public final class ServerLinks implements Transport {
     private static final long PAUSE_FIRST_MILLIS = 100;
     private static final long PAUSE_LONGEST_MILLIS = 1_000;
     private static final int DOUBLINGS_MAX = 4;
-    /** As long as no server has ever welcomed this client: all of them may be far away. */
+    /** How often the welcome timeout doubles while no server has welcomed this client: all of them may be far away. */
     private static final int WELCOME_DOUBLINGS_MAX = 3;
-    /** Of the quickest welcome: others may be further away. */
-    private static final int WELCOME_TIMES = 3;
+    /** The welcome timeout as a multiple of the fastest welcome so far: other servers may be further away. */
+    private static final int WELCOME_TIMEOUT_FACTOR = 3;
 
     private final ClientLoop loop;
     private final Connector connector;
@@ -48,12 +48,12 @@ public final class ServerLinks implements Transport {
     private final Map<ServerId, Link> links = new HashMap<>();
     private final List<Connection> toFlush = new ArrayList<>();
     private @Nullable ClusterId cluster;
-    private long quickestWelcomeMillis = Long.MAX_VALUE;
+    private long fastestWelcomeMillis = Long.MAX_VALUE;
     private boolean flushPlanned;
     private boolean ticking;
     private boolean closed;
 
-    /** @param onRingEpoch told of the ring epochs that servers mention */
+    /** @param onRingEpoch receives the ring epochs that servers report */
     public ServerLinks(
             ClientLoop loop,
             Connector connector,
@@ -67,7 +67,10 @@ public final class ServerLinks implements Transport {
         this.onRingEpoch = onRingEpoch;
     }
 
-    /** Takes the addresses of a shard map; connections to servers that are gone or moved are ended. */
+    /**
+     * Updates the addresses from a shard map, and closes connections to servers that were removed or have a new
+     * address.
+     */
     public void learn(ShardMap map) {
         cluster = map.cluster();
         for (ServerRecord server : map.servers()) {
@@ -93,7 +96,7 @@ public final class ServerLinks implements Transport {
     @Override
     public boolean isUsable(ServerId server) {
         Link link = links.get(server);
-        return link != null && !link.silent && (link.connection != null || link.isPauseOver());
+        return link != null && !link.unresponsive && (link.connection != null || link.isPauseOver());
     }
 
     @Override
@@ -101,7 +104,7 @@ public final class ServerLinks implements Transport {
         Link link = links.get(server);
         Connection connection = link == null || closed ? null : link.connect();
         if (connection == null) {
-            attempt.lost(false, "Server " + server + " cannot be connected to");
+            attempt.lost(false, "Cannot connect to server " + server);
             return;
         }
         connection.enqueue(attempt);
@@ -146,7 +149,7 @@ public final class ServerLinks implements Transport {
         for (Link link : List.copyOf(links.values())) {
             link.tick(now);
         }
-        if (links.values().stream().anyMatch(link -> link.connection != null || link.silent)) {
+        if (links.values().stream().anyMatch(link -> link.connection != null || link.unresponsive)) {
             startTicking();
         }
     }
@@ -160,14 +163,14 @@ public final class ServerLinks implements Transport {
         private long retryAtNanos = loop.clock().nanos();
         private long openedAtNanos;
         private int failures;
-        private boolean silent;
+        private boolean unresponsive;
 
         Link(ServerId server, String address) {
             this.server = server;
             this.address = address;
         }
 
-        /** The connection, made now if need be; null while it may not be made. */
+        /** Returns the connection, opening it if necessary; null while the server is not usable. */
         @Nullable
         Connection connect() {
             if (connection == null && isUsable(server)) {
@@ -183,12 +186,12 @@ public final class ServerLinks implements Transport {
         void tick(long nowNanos) {
             if (connection != null) {
                 connection.tick(nowNanos);
-                // A tick ends a connection for silence alone.
-                silent |= connection == null && !closed;
-            } else if (silent && isPauseOver()) {
+                // A tick ends a connection only on an idle timeout.
+                unresponsive |= connection == null && !closed;
+            } else if (unresponsive && isPauseOver()) {
                 open();
                 if (connection != null) {
-                    connection.greet();
+                    connection.probe();
                 }
             }
         }
@@ -215,25 +218,27 @@ public final class ServerLinks implements Transport {
                     channel, of, server, settings, welcomeMillisMax(), arriving, loop.clock(), loop, owner, metrics);
         }
 
-        /** Three round trips and more; once it is known how far servers are, one that is dead is left soon. */
+        /**
+         * The welcome takes at least three round trips. Once the latency is known, a dead server is given up quickly.
+         */
         private long welcomeMillisMax() {
-            return quickestWelcomeMillis == Long.MAX_VALUE
+            return fastestWelcomeMillis == Long.MAX_VALUE
                     ? (long) settings.silenceMillisMax() << Math.min(failures, WELCOME_DOUBLINGS_MAX)
-                    : Math.max(settings.silenceMillisMax(), WELCOME_TIMES * quickestWelcomeMillis);
+                    : Math.max(settings.silenceMillisMax(), WELCOME_TIMEOUT_FACTOR * fastestWelcomeMillis);
         }
 
         @Override
         public void opened(Connection opened) {
             failures = 0;
-            silent = false;
+            unresponsive = false;
             long tookNanos = loop.clock().nanos() - openedAtNanos;
-            quickestWelcomeMillis = Math.min(quickestWelcomeMillis, TimeUnit.NANOSECONDS.toMillis(tookNanos));
+            fastestWelcomeMillis = Math.min(fastestWelcomeMillis, TimeUnit.NANOSECONDS.toMillis(tookNanos));
             metrics.opened();
             log.debug("event=connected server={} address={}", server, address);
         }
 
         @Override
-        public void ringEpochHeard(ServerId from, long ringEpoch) {
+        public void ringEpochReported(ServerId from, long ringEpoch) {
             onRingEpoch.accept(from, ringEpoch);
         }
 
@@ -251,7 +256,7 @@ public final class ServerLinks implements Transport {
         private void failed(RingKvException reason) {
             long pauseMillis = Math.min(PAUSE_LONGEST_MILLIS, PAUSE_FIRST_MILLIS << Math.min(failures, DOUBLINGS_MAX));
             failures++;
-            silent = false;
+            unresponsive = false;
             retryAtNanos = loop.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
             metrics.lost();
             log.debug(
@@ -263,7 +268,7 @@ public final class ServerLinks implements Transport {
         }
 
         void close() {
-            silent = false;
+            unresponsive = false;
             if (connection != null) {
                 connection.close();
             }

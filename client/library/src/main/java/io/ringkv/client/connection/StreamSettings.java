@@ -4,14 +4,14 @@ import io.ringkv.common.id.ClientId;
 import java.util.Objects;
 
 /**
- * How this client behaves on its streams.
+ * The settings of a client's batch streams.
  *
- * @param client who it is
- * @param software name and version, for the logs of servers
- * @param heartbeatMillis something is sent at least this often; default 300, a server may ask for less
- * @param silenceMillisMax a connection on which nothing is heard for so long is dead; default 1000
- * @param tickMillis how often this is looked at; default 100
- * @param frameBytes a frame is closed at this size; default 256 KiB
+ * @param client the client's id
+ * @param software name and version, for server logs
+ * @param heartbeatMillis maximum interval between sent frames; default 300, and a server may ask for less
+ * @param silenceMillisMax the idle timeout after which a connection is considered dead; default 1000
+ * @param tickMillis how often the two timers are checked; default 100
+ * @param frameBytes the size at which a frame is full; default 256 KiB
  */
 public record StreamSettings(
         ClientId client, String software, int heartbeatMillis, int silenceMillisMax, int tickMillis, int frameBytes) {
@@ -27,7 +27,7 @@ public record StreamSettings(
         Objects.requireNonNull(software, "software");
     }
 
-    /** The defaults. */
+    /** Returns the default options. */
     public static StreamSettings of(ClientId client, String software) {
         return new StreamSettings(client, software, HEARTBEAT_MILLIS, SILENCE_MILLIS_MAX, TICK_MILLIS, FRAME_BYTES);
     }

@@ -2,12 +2,12 @@ package io.ringkv.client.connection;
 
 import io.ringkv.common.id.ServerId;
 
-/** Sends attempts to servers. On the client's loop. */
+/** Sends attempts to servers. Runs on the client's event loop. */
 public interface Transport {
 
-    /** Whether it makes sense to send something to this server now: it is known, and not known to be unreachable. */
+    /** Whether the server is known and not currently considered unreachable. */
     boolean isUsable(ServerId server);
 
-    /** Sends an attempt at the end of the loop's turn, or tells it that it is lost; possibly before this returns. */
+    /** Sends an attempt at the end of the current loop iteration, or reports it as lost, possibly before returning. */
     void send(ServerId server, Attempt attempt);
 }

@@ -1,8 +1,8 @@
 /**
- * Connections to servers: one per server, with a batch stream for small requests and a second one for large requests and
- * scans. What is queued at a turn of the event loop leaves as one frame; nothing is sent from a caller's thread.
+ * Connections to servers: one per server, with a batch stream for small requests and another for large requests and
+ * scans. Requests queued during one event loop iteration are sent as one frame; nothing is sent from a caller's thread.
  *
- * <p>Everything here happens on the client's event loop. Knows requests and replies, but nothing of shards, sessions or
+ * <p>Runs on the client's event loop. Handles requests and replies, but knows nothing about shards, sessions or
  * retries.
  */
 @NullMarked

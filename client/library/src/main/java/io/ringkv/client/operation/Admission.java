@@ -5,7 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Limits the number and the bytes of unanswered requests. Safe for use by any thread. */
+/** Limits the number and total size of outstanding requests. Thread-safe. */
 final class Admission {
 
     private final int requestsMax;
@@ -19,27 +19,27 @@ final class Admission {
     }
 
     /**
-     * Lets a request in.
+     * Admits a request.
      *
      * @throws RingKvException CLIENT_QUEUE_FULL
      */
     void enter(int requestBytes) {
         if (requests.incrementAndGet() > requestsMax) {
             requests.decrementAndGet();
-            throw full(requestsMax + " unanswered requests");
+            throw full(requestsMax + " outstanding requests");
         }
         if (bytes.addAndGet(requestBytes) > bytesMax) {
             bytes.addAndGet(-requestBytes);
             requests.decrementAndGet();
-            throw full(bytesMax + " bytes of unanswered requests");
+            throw full(bytesMax + " bytes of outstanding requests");
         }
     }
 
     private static RingKvException full(String what) {
-        return new RingKvException(ErrorCode.CLIENT_QUEUE_FULL, "This client has " + what + ", which is its limit");
+        return new RingKvException(ErrorCode.CLIENT_QUEUE_FULL, "The client has reached its limit of " + what);
     }
 
-    /** A request that was let in is answered. */
+    /** Releases an admitted request that has completed. */
     void leave(int requestBytes) {
         requests.decrementAndGet();
         bytes.addAndGet(-requestBytes);

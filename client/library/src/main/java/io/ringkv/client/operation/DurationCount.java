@@ -7,15 +7,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Number and sum of durations, written and read by any thread. For what happens some hundred thousand times a second, where a
- * timer of the registry itself would be a tenth of the work.
+ * A lightweight timer that keeps only the count and sum of durations. At several hundred thousand requests per second,
+ * a Micrometer timer would take a tenth of the CPU time. Thread-safe.
  */
 final class DurationCount {
 
     private final LongAdder count = new LongAdder();
     private final LongAdder nanos = new LongAdder();
 
-    /** Registers a new one. */
+    /** Creates and registers a timer. */
     static DurationCount register(MeterRegistry registry, String name, String description, Tags tags) {
         DurationCount durations = new DurationCount();
         FunctionTimer.builder(name, durations, each -> each.count.sum(), each -> each.nanos.sum(), TimeUnit.NANOSECONDS)
@@ -25,7 +25,7 @@ final class DurationCount {
         return durations;
     }
 
-    /** Adds one. */
+    /** Records a duration. */
     void record(long durationNanos) {
         count.increment();
         nanos.add(durationNanos);

@@ -7,7 +7,7 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
 
-/** What callers are told when a request fails. */
+/** Builds the exceptions that callers get for failed requests. */
 final class Failures {
 
     private Failures() {}
@@ -22,20 +22,23 @@ final class Failures {
                 .build();
     }
 
-    static String timeOver(PendingOperation operation) {
-        return "No answer came within " + operation.request.timeout().toMillis() + " ms and " + attempts(operation);
+    static String timedOut(PendingOperation operation) {
+        return "The request did not complete within "
+                + operation.request.timeout().toMillis() + " ms and " + attempts(operation);
     }
 
     static String noMoreRetries(PendingOperation operation, ErrorCode code, ShardRoute route, ShardRouter router) {
         return code == ErrorCode.QUORUM_LOST
                 ? quorumLost(route, router)
-                : "The request was given up after " + attempts(operation);
+                : "The client gave up after " + attempts(operation);
     }
 
     private static String quorumLost(ShardRoute route, ShardRouter router) {
         ShardMap map = router.map();
         String loss = map == null ? "" : map.lossOfMajority(route.record());
-        return loss.isEmpty() ? "Shard " + route.id() + " can have no leader, as far as its servers answer" : loss;
+        return loss.isEmpty()
+                ? "Shard " + route.id() + " cannot elect a leader, according to the servers that respond"
+                : loss;
     }
 
     private static String attempts(PendingOperation operation) {

@@ -14,16 +14,16 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import io.ringkv.rpc.ResolveOp;
 
-/** One sending of an operation, or of what finds out its fate, to one server. */
+/** One attempt to send an operation, or a query for its outcome, to one server. */
 final class OperationAttempt extends Attempt {
 
     /** What is sent. */
     enum Kind {
         /** The operation itself. */
         OPERATION,
-        /** Finds the session of a write that was to open it, so that its fate can be asked for. */
+        /** Looks up the session that a write was meant to open, so that the write's outcome can be queried. */
         OPEN,
-        /** Asks for the fate of a write. */
+        /** Queries the outcome of a write. */
         RESOLVE
     }
 
@@ -73,7 +73,7 @@ final class OperationAttempt extends Attempt {
         return generation;
     }
 
-    /** Whether it left, so that the server may have it. */
+    /** Whether the request was sent, so that the server may have received it. */
     boolean isSent() {
         return sent;
     }
@@ -129,7 +129,7 @@ final class OperationAttempt extends Attempt {
     private void addSession(Request.Builder request, ShardSession<PendingOperation> session) {
         if (!operation.doubtful) {
             operation.generation = session.generation();
-            operation.sentAtMillis = runner.timeOfDayMillis();
+            operation.sentAtMillis = runner.wallClockMillis();
         }
         generation = operation.generation;
         switch (kind) {

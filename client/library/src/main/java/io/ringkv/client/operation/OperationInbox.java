@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where callers leave requests for the event loop. Any thread adds; the one who finds the inbox empty wakes the loop, so
- * that whatever arrives until the loop's turn is taken at once. No locks, and no memory beside the requests.
+ * A lock-free, intrusive queue that passes requests from caller threads to the event loop. The thread that finds it
+ * empty wakes the loop, which then takes everything that has arrived in one step.
  */
 final class OperationInbox {
 
@@ -15,7 +15,7 @@ final class OperationInbox {
     /**
      * Adds a request.
      *
-     * @return whether the inbox was empty: then the caller must see to it that it is emptied
+     * @return whether the inbox was empty, in which case the caller must schedule a drain
      */
     boolean add(PendingOperation operation) {
         PendingOperation before;
@@ -26,7 +26,7 @@ final class OperationInbox {
         return before == null;
     }
 
-    /** Takes out all requests and passes them on in the order they were added. One thread at a time. */
+    /** Removes all requests and passes them to the consumer in FIFO order. Only one thread may drain at a time. */
     void drain(Consumer<PendingOperation> consumer) {
         PendingOperation operation = reverse(newest.getAndSet(null));
         while (operation != null) {

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.IntSupplier;
 
-/** What became of requests. One thread records; any thread may read the registry. */
+/** The metrics of a client's requests. One thread records them; any thread may read the registry. */
 final class OperationMetrics {
 
     private final MeterRegistry registry;
@@ -29,17 +29,17 @@ final class OperationMetrics {
         this.open = open;
         shared.add(open);
         this.redirects = Counter.builder("ringkv_client_redirects_total")
-                .description("Requests sent again at once to the server that another one named")
+                .description("Requests retried immediately after a redirect")
                 .register(registry);
         this.resolutions = Counter.builder("ringkv_client_resolutions_total")
-                .description("Writes whose fate had to be asked for")
+                .description("Writes whose outcome had to be queried")
                 .register(registry);
         this.refused = Counter.builder("ringkv_client_refused_total")
-                .description("Requests refused because the client has too many unanswered ones")
+                .description("Requests rejected because the client has too many outstanding requests")
                 .register(registry);
     }
 
-    /** The client is closed: what it has counted stays. */
+    /** Removes the client from the gauge of open requests. Its other counts remain. */
     void close() {
         shared.remove(open);
     }
@@ -63,7 +63,7 @@ final class OperationMetrics {
 
     private Counter retryCounter(ErrorFamily cause) {
         return Counter.builder("ringkv_client_retries_total")
-                .description("Attempts after the first, by what ended the one before")
+                .description("Retries, by the error family of the previous attempt")
                 .tag("cause", cause.name().toLowerCase(Locale.ROOT))
                 .register(registry);
     }

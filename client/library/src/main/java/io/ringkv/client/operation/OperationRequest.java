@@ -10,22 +10,22 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * What a caller asks of one shard.
+ * A request to one shard.
  *
- * @param type the operation
- * @param body the operation, encoded once: for a write, the bytes that end up in the log
- * @param target which shard it is for
- * @param consistency what a read may return
- * @param bulk whether it goes by the stream for large things
- * @param timeout time within which the caller must be answered
+ * @param type the operation type
+ * @param body the operation, encoded once; for a write, these bytes are appended to the log
+ * @param target how to find the shard
+ * @param consistency the consistency level of a read
+ * @param bulk whether it uses the bulk stream
+ * @param timeout the time within which the request must complete
  */
 public record OperationRequest(
         OperationType type, ByteString body, Target target, Consistency consistency, boolean bulk, Duration timeout) {
 
-    /** First number of operations that are not writes. */
+    /** The lowest operation type that is not a write. */
     private static final int FIRST_READ = OperationType.OPERATION_TYPE_GET_VALUE;
 
-    /** Nothing may be null. */
+    /** No component may be null. */
     public OperationRequest {
         Objects.requireNonNull(type, "type");
         Objects.requireNonNull(body, "body");
@@ -53,7 +53,7 @@ public record OperationRequest(
         }
 
         /**
-         * The one shard of several keys, whichever it is when the request is sent.
+         * The shard that owns all the keys when the request is sent.
          *
          * @param first position of the first key
          * @param others positions of further keys
@@ -68,7 +68,7 @@ public record OperationRequest(
         }
 
         /**
-         * This shard, as it is cut now.
+         * A specific shard, with its current range.
          *
          * @param shard its number
          */

@@ -26,10 +26,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs requests: gives writes their sequence, chooses servers, acts on what {@link RetryPolicy} decides, and completes
- * each request once. The only loop of retries in the client.
+ * Runs requests: assigns sequence numbers to writes, chooses servers, carries out the decisions of {@link RetryPolicy},
+ * and completes each request exactly once. This is the only retry loop for data requests.
  *
- * <p>{@link #submit} may be called by any thread; all else happens on the client's loop.
+ * <p>Any thread may call {@link #submit}; everything else runs on the client's event loop.
  */
 public final class OperationRunner {
 
@@ -52,7 +52,7 @@ public final class OperationRunner {
 
     private boolean closed;
 
-    /** Runs nothing yet. */
+    /** Creates an idle runner. */
     public OperationRunner(
             RunnerSettings settings,
             ClientLoop loop,
@@ -66,7 +66,7 @@ public final class OperationRunner {
         this.choice = new ReplicaChoice(transport, router);
         this.router = router;
         this.refresher = refresher;
-        this.sequences = new SequenceAllocator(loop, sessions, this::goOn);
+        this.sequences = new SequenceAllocator(loop, sessions, this::resume);
         this.sessionIdleMillis = settings.sessionIdleMillis();
         this.wallClock = settings.wallClock();
         this.random = random;
@@ -78,7 +78,7 @@ public final class OperationRunner {
     }
 
     /**
-     * Takes a request; it is answered through its own methods.
+     * Submits a request, which is completed through its own callbacks.
      *
      * @throws RingKvException CLIENT_QUEUE_FULL
      */
@@ -94,13 +94,14 @@ public final class OperationRunner {
             try {
                 loop.later(this::drainInbox);
             } catch (RingKvException ended) {
-                // Also those that others have added meanwhile: they rely on this one.
+                // Also fail the requests that other threads added meanwhile: they rely on this thread to drain the
+                // inbox.
                 inbox.drain(added -> refuse(added, ended));
             }
         }
     }
 
-    /** Without the loop's thread, which has ended: nothing else of the operation has begun. */
+    /** Fails an operation that has not started, after the loop's thread has ended. */
     private void refuse(PendingOperation operation, RingKvException reason) {
         admission.leave(operation.request.body().size());
         operation.failed(reason);
@@ -121,14 +122,14 @@ public final class OperationRunner {
         }
     }
 
-    /** The shard map changed: what waited for that goes on. */
+    /** Resumes the operations that were waiting for a new shard map. */
     public void mapLearned() {
         Set<PendingOperation> waited = awaitingMap;
         awaitingMap = new LinkedHashSet<>();
-        List.copyOf(waited).forEach(this::goOn);
+        List.copyOf(waited).forEach(this::resume);
     }
 
-    private void goOn(PendingOperation operation) {
+    private void resume(PendingOperation operation) {
         if (!operation.done) {
             dispatch(operation);
         }
@@ -157,22 +158,24 @@ public final class OperationRunner {
         transport.send(server, attempt);
     }
 
-    /** The way to the shard of the operation; null if it has to wait for a newer map, or was told that there is none. */
+    /**
+     * Returns the route to the operation's shard; null if the operation must wait for a newer map or has been failed.
+     */
     private @Nullable ShardRoute routeOf(PendingOperation operation) {
         ShardRoute route;
         if (operation.request.target() instanceof Target.Shard target) {
             route = router.route(target.shard());
             if (route == null && router.map() != null) {
-                fail(operation, ErrorCode.UNKNOWN_SHARD, "Shard " + target.shard() + " is in no shard map any more");
+                fail(operation, ErrorCode.UNKNOWN_SHARD, "Shard " + target.shard() + " is no longer in the shard map");
                 return null;
             }
         } else {
             Target.Keys keys = (Target.Keys) operation.request.target();
             route = router.route(keys.first());
-            // What may have reached a shard before it was cut is still looked for there.
+            // A write that may have reached the shard before a split must still be resolved there.
             ShardRoute other = route == null || operation.doubtful ? null : router.otherRoute(route, keys.others());
             if (route != null && other != null) {
-                String sentence = "The keys lie on shards " + route.id() + " and " + other.id();
+                String sentence = "The keys belong to shards " + route.id() + " and " + other.id();
                 fail(operation, ErrorCode.BATCH_SPANS_SHARDS, sentence);
                 return null;
             }
@@ -193,7 +196,7 @@ public final class OperationRunner {
         }
         boolean answer = outcome.kind() == AttemptOutcome.Kind.ANSWERED;
         if (answer && attempt.kind() != Kind.OPEN) {
-            // Perhaps of an earlier attempt, while its fate is being asked for.
+            // The reply may belong to an earlier attempt, and arrive while the outcome is being queried.
             finish(operation, attempt, reply, outcome.code());
         } else if (operation.current == attempt) {
             operation.current = null;
@@ -271,7 +274,7 @@ public final class OperationRunner {
         timer.schedule(operation, now);
     }
 
-    /** The session is gone, and no attempt of this write had an effect in it: it goes into the next one. */
+    /** Moves a write to a new session after the old one expired without any attempt having taken effect. */
     private void reopen(PendingOperation operation) {
         if (operation.session != null) {
             operation.session.expired(operation.generation);
@@ -295,11 +298,11 @@ public final class OperationRunner {
 
     private void wake(PendingOperation operation) {
         if (operation.done) {
-            // Another one that was due at the same time has let it go on, and it ended.
+            // Another operation that was due at the same time resumed this one, and it has completed.
             return;
         }
         if (closed) {
-            // Another one that was due at the same time has closed the client when it was told.
+            // The callback of another operation that was due at the same time closed the client.
             failClosed(operation);
             return;
         }
@@ -329,7 +332,7 @@ public final class OperationRunner {
             return;
         }
         ErrorCode code = RetryPolicy.afterDeadline(operation.mayHaveHadEffect(), operation.lastCode);
-        fail(operation, code, Failures.timeOver(operation));
+        fail(operation, code, Failures.timedOut(operation));
     }
 
     private void finish(PendingOperation operation, OperationAttempt attempt, Reply reply, ErrorCode code) {
@@ -354,7 +357,7 @@ public final class OperationRunner {
         operation.failed(Failures.of(operation, code, sentence));
     }
 
-    /** Frees all that the operation holds; what waits for its sequence goes on. */
+    /** Releases the operation's resources, which lets a write that waits for a sequence number continue. */
     private void end(PendingOperation operation, ErrorCode code) {
         operation.done = true;
         operation.current = null;
@@ -369,16 +372,19 @@ public final class OperationRunner {
         return sessionIdleMillis;
     }
 
-    long timeOfDayMillis() {
+    long wallClockMillis() {
         return wallClock.millis();
     }
 
-    /** Whether a write is in doubt whose session may be over. Clocks need not agree, so half of the time counts as all of it. */
+    /**
+     * Whether the write is in doubt and its session may have expired. Clocks can disagree, so the session is assumed to
+     * expire after half of its idle time.
+     */
     boolean isBeyondSession(PendingOperation operation) {
-        return operation.isBeyondSession(timeOfDayMillis() - sessionIdleMillis / 2);
+        return operation.isBeyondSession(wallClockMillis() - sessionIdleMillis / 2);
     }
 
-    /** Fails what is unanswered and takes nothing any more. */
+    /** Fails all outstanding requests and rejects new ones. */
     public void close() {
         closed = true;
         sequences.close();
@@ -392,6 +398,6 @@ public final class OperationRunner {
 
     private void failClosed(PendingOperation operation) {
         ErrorCode code = operation.mayHaveHadEffect() ? ErrorCode.OUTCOME_UNKNOWN : ErrorCode.CLIENT_CLOSED;
-        fail(operation, code, "The client was closed before the answer came");
+        fail(operation, code, "The client was closed before the reply arrived");
     }
 }

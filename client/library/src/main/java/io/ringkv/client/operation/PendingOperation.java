@@ -17,14 +17,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request from its admission to its completion, with all that is known about its attempts. Exactly one of
- * {@link #succeeded} and {@link #failed} is called, exactly once.
+ * The state of a request and its attempts, from admission to completion. Exactly one of {@link #succeeded} and
+ * {@link #failed} is called, exactly once.
  *
- * <p>After it was handed over, its state is touched on the client's loop only.
+ * <p>After submission, the state is accessed only on the client's event loop.
  */
 public abstract class PendingOperation extends TimerWheel.Entry {
 
-    /** Share of a write's time that is kept for asking what became of it. */
+    /** One part in this many of a write's timeout is reserved for querying its outcome. */
     private static final int RESOLVE_SHARE = 5;
 
     private static final long RESOLVE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
@@ -43,24 +43,24 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     @Nullable
     OperationAttempt current;
 
-    /** Session and sequence of a write; 0 until one was given. */
+    /** The session and sequence number of a write; null and 0 until they are assigned. */
     @Nullable
     ShardSession<PendingOperation> session;
 
     long sequence;
-    /** When it was given them. */
+    /** When the sequence number was assigned. */
     long placedAtNanos;
 
     /** Generation of the session in which the last attempt was sent. */
     int generation;
 
-    /** Time of day when the last attempt was sent before which nothing was in doubt. */
+    /** Wall-clock time of the last attempt that was sent while the write was not yet in doubt. */
     long sentAtMillis;
 
     /** When to try again; meaningful while {@link #paused}. */
     long retryAtNanos;
 
-    /** Where it waits for a shard map or for a sequence; null while it does not. */
+    /** The queue in which it waits for a shard map or a sequence number; null if it is not waiting. */
     @Nullable
     Set<PendingOperation> waitingIn;
 
@@ -81,24 +81,24 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     long lastRetryAfterMillis;
     final List<ServerId> tried = new ArrayList<>(0);
 
-    /** Servers whose last answer was that the shard can have no leader. */
+    /** Servers whose last reply was QUORUM_LOST. */
     final List<ServerId> leaderless = new ArrayList<>(0);
 
-    /** Servers whose last answer was that they have no replica of the shard, without a newer record that says who has. */
-    final List<ServerId> bereft = new ArrayList<>(0);
+    /** Servers whose last reply was UNKNOWN_SHARD without a newer shard record. */
+    final List<ServerId> withoutReplica = new ArrayList<>(0);
 
     /** For subclasses. */
     protected PendingOperation(OperationRequest request) {
         this.request = request;
     }
 
-    /** The shard answered: success, or a refusal that is a result. */
+    /** Called with the shard's reply: a success, a missing key or a failed condition. */
     protected abstract void succeeded(Reply reply, ShardRecord shard);
 
-    /** It failed. */
+    /** Called when the request has failed. */
     protected abstract void failed(RingKvException failure);
 
-    /** Starts the time limit; on the caller's thread. */
+    /** Starts the timeout. Called on the caller's thread. */
     void start(long nowNanos) {
         long timeoutNanos = request.timeout().toNanos();
         startedAtNanos = nowNanos;
@@ -110,19 +110,19 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         return startedAtNanos;
     }
 
-    /** An attempt ended that was sent to this server. */
+    /** Records the outcome of an attempt at the given server. */
     void noteAttempt(ServerId to, AttemptOutcome outcome) {
         tried.add(to);
         leaderless.remove(to);
-        bereft.remove(to);
+        withoutReplica.remove(to);
         if (outcome.code() == ErrorCode.QUORUM_LOST) {
             leaderless.add(to);
         } else if (outcome.code() == ErrorCode.UNKNOWN_SHARD && !outcome.mapImproved()) {
-            bereft.add(to);
+            withoutReplica.add(to);
         }
     }
 
-    /** What the caller is told if nothing better comes. */
+    /** Records the error to report if no later attempt succeeds. */
     void noteOutcome(AttemptOutcome outcome, @Nullable Reply reply) {
         lastCode = outcome.code();
         lastRetryAfterMillis = outcome.retryAfterMillis();
@@ -132,8 +132,8 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     }
 
     /**
-     * Stays away from all servers for about so long: never less than the last one asked for, and not as long as others that it
-     * refused at the same time.
+     * Backs off for about the given delay, but never for less than the last server asked. Jitter spreads out requests
+     * that were rejected at the same time.
      */
     void pause(long nowNanos, long delayMillis, RandomGenerator random) {
         tried.clear();
@@ -145,7 +145,7 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         retryAtNanos = nowNanos + leastNanos + random.nextLong(delayNanos / 2 + 1);
     }
 
-    /** Ends waiting, if it waits. */
+    /** Removes the operation from the queue it waits in, if any. */
     void leaveQueue() {
         if (waitingIn != null) {
             waitingIn.remove(this);
@@ -154,8 +154,8 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     }
 
     /**
-     * Whether a write that was never sent has less than so long for an answer, because it has waited. One that has hardly waited
-     * gets its chance in any case: none will have a better one.
+     * Whether queueing has left an unsent write less than the needed time for a reply. A write that has barely waited
+     * is always sent, because no other write would have a better chance.
      */
     boolean hasWaitedTooLong(long nowNanos, long neededNanos) {
         return nowNanos - startedAtNanos > deadlineNanos - resolveAtNanos
@@ -167,7 +167,7 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         return deadlineNanos - nowNanos <= 0;
     }
 
-    /** Whether it is time to ask what became of the write, because an attempt may have had an effect. */
+    /** Whether it is time to query the outcome of a write that may have taken effect. */
     boolean mustResolve(long nowNanos) {
         return request.isWrite() && !resolving && resolveAtNanos - nowNanos <= 0 && mayHaveHadEffect();
     }
@@ -178,11 +178,11 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     }
 
     /**
-     * Whether an attempt may have had an effect in a life of the session that is over: then nothing may be sent any more,
-     * because the shard would not know it again.
+     * Whether an attempt may have taken effect in a session that has since expired. The write must then not be sent
+     * again, because the shard would not recognize it as a duplicate.
      *
-     * @param livingSinceMillis time of day since which no session can have expired. Time limits do not tell: their clock may stand
-     *     still while the machine sleeps, and that of the shard goes on
+     * @param livingSinceMillis the wall-clock time since which no session can have expired. The monotonic clock cannot
+     *     tell this: it may stop while the machine is suspended, whereas the shard's clock keeps running
      */
     boolean isBeyondSession(long livingSinceMillis) {
         return doubtful && session != null && (session.generation() != generation || sentAtMillis < livingSinceMillis);
@@ -200,17 +200,17 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         return paused && retryAtNanos - nowNanos <= 0;
     }
 
-    /** When something must happen next if no answer comes. */
+    /** Returns the time of the next retry, outcome query or deadline. */
     long wakeAtNanos(long nowNanos) {
         long wakeAt = deadlineNanos;
-        boolean resolveLies = request.isWrite() && !resolving && resolveAtNanos - nowNanos > 0;
-        if (resolveLies) {
+        boolean resolveIsAhead = request.isWrite() && !resolving && resolveAtNanos - nowNanos > 0;
+        if (resolveIsAhead) {
             wakeAt = resolveAtNanos;
         }
         return paused && retryAtNanos - wakeAt < 0 ? retryAtNanos : wakeAt;
     }
 
-    /** Time in which a server may still begin with the request. */
+    /** Returns the time within which a server may still start the request. */
     int budgetMillis(long nowNanos, boolean resolution) {
         boolean untilResolve = request.isWrite() && !resolution && resolveAtNanos - nowNanos > 0;
         return (int) Math.max(1, millisUntil(untilResolve ? resolveAtNanos : deadlineNanos, nowNanos));
@@ -226,13 +226,13 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     }
 
     /**
-     * What is known of it, for a decision.
+     * Collects the input for the retry policy.
      *
-     * @param inDoubt whether it is doubtful with the attempt that just ended
-     * @param untriedReplicas replicas that were not tried since the last pause
-     * @param hopeless whether it needs a leader and the shard can have none
+     * @param inDoubt whether the write is in doubt, including the attempt that just ended
+     * @param untriedReplicas the number of replicas not tried since the last backoff
+     * @param quorumLost whether the request needs a leader and the shard cannot elect one
      */
-    OperationFacts facts(long nowNanos, boolean inDoubt, int untriedReplicas, boolean budgetLeft, boolean hopeless) {
+    OperationFacts facts(long nowNanos, boolean inDoubt, int untriedReplicas, boolean budgetLeft, boolean quorumLost) {
         return new OperationFacts(
                 request.isWrite(),
                 doubtful,
@@ -242,6 +242,6 @@ public abstract class PendingOperation extends TimerWheel.Entry {
                 untriedReplicas,
                 remainingMillis(nowNanos, inDoubt),
                 budgetLeft,
-                hopeless);
+                quorumLost);
     }
 }

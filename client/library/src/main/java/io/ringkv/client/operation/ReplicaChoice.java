@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which server an operation is sent to next. On the client's loop. */
+/** Chooses the server for an operation's next attempt. Runs on the client's event loop. */
 final class ReplicaChoice {
 
     private final Transport transport;
@@ -21,7 +21,7 @@ final class ReplicaChoice {
         this.router = router;
     }
 
-    /** The server to send to; null if none is left that makes sense now. */
+    /** Returns the server to send to; null if no suitable server is left right now. */
     @Nullable
     ServerId choose(PendingOperation operation, ShardRoute route) {
         ServerId before = operation.server;
@@ -30,17 +30,18 @@ final class ReplicaChoice {
         }
         boolean redirected = operation.where == Where.BELIEVED && operation.redirects > 0;
         List<ServerId> tried = operation.where == Where.BELIEVED ? List.of() : operation.tried;
-        List<ServerId> leftOut = redirected ? tried : withSilent(tried, route);
+        List<ServerId> leftOut = redirected ? tried : withDownServers(tried, route);
         return operation.request.needsLeader()
                 ? route.chooseLeader(transport::isUsable, leftOut)
                 : route.chooseAny(transport::isUsable, leftOut);
     }
 
     /**
-     * Where the shard has lost its majority, those that are up are asked and none that is silent: it would only cost time.
-     * Unless an answer names it, or all are silent, when the map is more likely to be wrong.
+     * Adds the servers that are down to the exclusions if the shard has lost its majority, because trying them only
+     * costs time. They are still tried if a reply redirects to one of them, or if all voters are down, in which case
+     * the map is probably wrong.
      */
-    private List<ServerId> withSilent(List<ServerId> tried, ShardRoute route) {
+    private List<ServerId> withDownServers(List<ServerId> tried, ShardRoute route) {
         List<ServerId> lost = router.lostMajority(route);
         if (lost.isEmpty() || lost.size() == route.voters().size()) {
             return tried;
@@ -50,45 +51,47 @@ final class ReplicaChoice {
         return both;
     }
 
-    /** What is known of an operation whose attempt has just ended. */
+    /** Collects the input for the retry policy after an attempt. */
     OperationFacts facts(
             PendingOperation operation, ShardRoute route, long nowNanos, boolean inDoubt, boolean budgetLeft) {
-        return operation.facts(nowNanos, inDoubt, untried(operation, route), budgetLeft, isHopeless(operation, route));
+        return operation.facts(
+                nowNanos, inDoubt, untried(operation, route), budgetLeft, hasLostQuorum(operation, route));
     }
 
     /**
-     * Whether the operation needs a leader and the shard can have none: as far as the map tells, or because a voter says so
-     * and no other that can be reached may lead. One that says so may only be cut off itself, while another leads.
+     * Whether the operation needs a leader and the shard cannot elect one: either the map says so, or a voter reports
+     * QUORUM_LOST and no other reachable voter could be the leader. A single report is not enough, because that voter
+     * may be partitioned from a working leader.
      *
-     * <p>A voter says so only after much longer than any election takes. A server that has no replica by then has lost it.
-     * One whose replica is not open answers UNAVAILABLE or STARTING and is waited for: after a loss of power it may load a
-     * snapshot for longer than that.
+     * <p>A voter reports QUORUM_LOST only after much longer than any election takes. A server that has no replica by
+     * then has lost it. A server whose replica is not open yet replies UNAVAILABLE or STARTING, and the client waits
+     * for it: after a power failure, loading a snapshot can take longer than that.
      */
-    private boolean isHopeless(PendingOperation operation, ShardRoute route) {
+    private boolean hasLostQuorum(PendingOperation operation, ShardRoute route) {
         if (!operation.request.needsLeader()) {
             return false;
         }
         List<ServerId> voters = route.voters();
-        boolean isSaid = voters.stream().anyMatch(operation.leaderless::contains)
+        boolean isReported = voters.stream().anyMatch(operation.leaderless::contains)
                 && voters.stream().noneMatch(voter -> mayLead(voter, operation));
-        return isSaid || !router.lostMajority(route).isEmpty();
+        return isReported || !router.lostMajority(route).isEmpty();
     }
 
     private boolean mayLead(ServerId voter, PendingOperation operation) {
-        boolean isOut = operation.leaderless.contains(voter) || operation.bereft.contains(voter);
+        boolean isOut = operation.leaderless.contains(voter) || operation.withoutReplica.contains(voter);
         return !isOut && transport.isUsable(voter);
     }
 
     /**
-     * Number of replicas that may be tried at once, without a pause: those that make sense and were not tried yet. None
-     * once there was a pause: from then on one is asked at a time, because any of them can name the leader.
+     * Counts the usable replicas that have not been tried and can be tried without a backoff. Returns 0 after the first
+     * backoff: from then on one replica is tried per backoff, because any of them can name the leader.
      */
     private int untried(PendingOperation operation, ShardRoute route) {
         int untried = 0;
         if (operation.wasPaused) {
             return untried;
         }
-        List<ServerId> leftOut = withSilent(operation.tried, route);
+        List<ServerId> leftOut = withDownServers(operation.tried, route);
         for (ServerId server : route.voters()) {
             if (!leftOut.contains(server) && transport.isUsable(server)) {
                 untried++;

@@ -14,7 +14,7 @@ import io.ringkv.rpc.Reply;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Takes from a reply all that helps later requests, and says what it means for its own. On the client's loop. */
+/** Updates routes and sessions from a reply, and classifies the reply. Runs on the client's event loop. */
 final class ReplyReader {
 
     private static final Logger log = LoggerFactory.getLogger(ReplyReader.class);
@@ -49,7 +49,7 @@ final class ReplyReader {
         ShardRoute route = attempt.route();
         route.seen(attempt.record().incarnation(), Math.max(reply.getRevision(), reply.getRevisionSeen()));
         if (attempt.operation().request.needsLeader()) {
-            route.leaderHeard(attempt.server());
+            route.leaderLearned(attempt.server());
         }
     }
 
@@ -79,7 +79,7 @@ final class ReplyReader {
 
     private static boolean learnLeader(OperationAttempt attempt, Reply reply, ErrorCode code) {
         if (code == ErrorCode.UNKNOWN_SHARD) {
-            // Believed to lead it would be asked again after each pause, and the others never.
+            // Otherwise this server would be retried as the presumed leader after each backoff, and the others never.
             attempt.route().notLeading(attempt.server());
             return false;
         }
@@ -91,7 +91,7 @@ final class ReplyReader {
         if (hint == 0 || hint == attempt.server().value()) {
             return false;
         }
-        attempt.route().leaderHeard(new ServerId(hint));
+        attempt.route().leaderLearned(new ServerId(hint));
         return true;
     }
 }

@@ -4,13 +4,13 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
 
 /**
- * Limits of an {@link OperationRunner}.
+ * The settings of an {@link OperationRunner}.
  *
- * @param openRequestsMax most unanswered requests
- * @param openBytesMax most bytes of their operations
- * @param sessionIdleMillis idle time, in shard time, after which a shard forgets a session of this client
- * @param wallClock the time of day, which goes on while the machine sleeps
- * @param meterRegistry where metrics go
+ * @param openRequestsMax maximum number of outstanding requests
+ * @param openBytesMax maximum total size of their operations
+ * @param sessionIdleMillis the idle time, in shard time, after which a session of this client expires
+ * @param wallClock the wall clock, which keeps running while the machine is suspended
+ * @param meterRegistry the registry for metrics
  */
 public record RunnerSettings(
         int openRequestsMax,

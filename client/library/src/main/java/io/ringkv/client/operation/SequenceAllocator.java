@@ -12,39 +12,40 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Gives each write its place in the session of its shard, in the order in which they came. A session has a bounded number of
- * unanswered writes; the others wait here. On the client's loop.
+ * Assigns each write a sequence number in the session of its shard, in arrival order. A session has a bounded number of
+ * outstanding writes; the others wait here. Runs on the client's event loop.
  *
- * <p>When more is asked than the shard can do, the oldest write is always one whose time is nearly over. Sent, it would cost the
- * shard as much as any other and end with an unknown outcome, and so would every one after it. So it is passed over, and fails as
- * OVERLOADED: not at once, but when its time is over, so that callers who ask again without a pause cannot take all of the loop.
+ * <p>Under overload, the oldest queued write is always close to its deadline. Sending it would cost the shard as much
+ * as any other write and end with an unknown outcome, and so would every write after it. Such a write is shed instead
+ * and fails with OVERLOADED. It fails at its deadline, not immediately, so that callers that retry without a pause
+ * cannot monopolize the event loop.
  */
 final class SequenceAllocator {
 
-    /** A write that has waited is sent only if there is time for so many answers like the last. */
-    private static final int ANSWERS_IN_TIME = 3;
+    /** A queued write is sent only if its remaining time is at least this many times the latency of the last reply. */
+    private static final int LATENCY_FACTOR = 3;
 
     private static final Set<ErrorFamily> ANSWERS =
             Set.of(ErrorFamily.OK, ErrorFamily.NOT_FOUND, ErrorFamily.CONDITION_FAILED);
 
     private final ClientLoop loop;
     private final Sessions<PendingOperation> sessions;
-    private final Consumer<PendingOperation> goOn;
+    private final Consumer<PendingOperation> resume;
 
-    /** Sessions in which writes that wait are about to get their place. */
+    /** Sessions whose waiting writes are about to be admitted. */
     private final Set<ShardSession<PendingOperation>> withRoom = new HashSet<>();
 
-    private boolean isLettingIn;
+    private boolean isAdmitting;
     private boolean closed;
 
-    /** @param goOn told of each write that waited and need not any more */
-    SequenceAllocator(ClientLoop loop, Sessions<PendingOperation> sessions, Consumer<PendingOperation> goOn) {
+    /** @param resume called for each write that no longer has to wait */
+    SequenceAllocator(ClientLoop loop, Sessions<PendingOperation> sessions, Consumer<PendingOperation> resume) {
         this.loop = loop;
         this.sessions = sessions;
-        this.goOn = goOn;
+        this.resume = resume;
     }
 
-    /** Gives a write its place, if it has none; false if it has to wait for one. Reads need none. */
+    /** Assigns a sequence number to a write that has none. Returns false if the write must wait. Reads need none. */
     boolean enter(PendingOperation operation, ShardRoute route) {
         if (!operation.request.isWrite()) {
             return true;
@@ -54,9 +55,10 @@ final class SequenceAllocator {
         if (operation.session != null) {
             return true;
         }
-        boolean areOthersFirst = !isLettingIn && !session.waiting().isEmpty();
+        boolean areOthersFirst = !isAdmitting && !session.waiting().isEmpty();
         if (session.window().isFull() || areOthersFirst) {
-            operation.lastMessage = "As many writes to shard " + route.id() + " are unanswered as a session may have";
+            operation.lastMessage =
+                    "The session on shard " + route.id() + " has reached its limit of outstanding writes";
             session.waiting().add(operation);
             operation.waitingIn = session.waiting();
             return false;
@@ -67,7 +69,7 @@ final class SequenceAllocator {
         return true;
     }
 
-    /** A write has ended like this, and gives its place back. */
+    /** Releases the sequence number of a write that completed with the given code. */
     void leave(PendingOperation operation, ErrorCode code) {
         ShardSession<PendingOperation> session = operation.session;
         if (session == null) {
@@ -77,38 +79,38 @@ final class SequenceAllocator {
             session.leaveInDoubt();
         }
         if (ANSWERS.contains(code.family()) && operation.attempts == 1) {
-            // One that was sent again may have waited for an election, which says nothing of the next.
+            // A retried write may have waited for an election, so its latency does not predict the next one.
             session.answeredAfter(loop.clock().nanos() - operation.placedAtNanos);
         }
         session.window().release(operation.sequence);
         if (!closed && !session.waiting().isEmpty() && withRoom.add(session)) {
-            // Not at once: each of those that wait may end on the spot, and let the next one go on.
-            loop.later(() -> letIn(session));
+            // Deferred to avoid deep recursion: each waiting write may complete immediately and resume the next.
+            loop.later(() -> admitWaiting(session));
         }
     }
 
-    private void letIn(ShardSession<PendingOperation> session) {
+    private void admitWaiting(ShardSession<PendingOperation> session) {
         withRoom.remove(session);
-        isLettingIn = true;
+        isAdmitting = true;
         long now = loop.clock().nanos();
         for (PendingOperation next = session.pollReady(); next != null; next = session.pollReady()) {
-            if (next.hasWaitedTooLong(now, ANSWERS_IN_TIME * session.answerNanos())) {
-                passOver(next, session);
+            if (next.hasWaitedTooLong(now, LATENCY_FACTOR * session.answerNanos())) {
+                shed(next, session);
             } else {
-                goOn.accept(next);
+                resume.accept(next);
             }
         }
-        isLettingIn = false;
+        isAdmitting = false;
     }
 
-    private static void passOver(PendingOperation operation, ShardSession<PendingOperation> session) {
-        session.passedOver().add(operation);
-        operation.waitingIn = session.passedOver();
+    private static void shed(PendingOperation operation, ShardSession<PendingOperation> session) {
+        session.shedWrites().add(operation);
+        operation.waitingIn = session.shedWrites();
         operation.lastCode = ErrorCode.OVERLOADED;
         operation.lastRetryAfterMillis = Math.max(1, TimeUnit.NANOSECONDS.toMillis(session.backlogNanos()));
     }
 
-    /** Lets nobody in any more. */
+    /** Stops admitting writes. */
     void close() {
         closed = true;
     }

@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Closes the sessions in which nothing is in doubt, so that shards need not keep them for their idle time. Tries once:
- * what fails expires by itself. On the client's loop.
+ * Closes the sessions that have no write in doubt, so that shards need not keep them until they expire. It tries only
+ * once; a session that cannot be closed expires by itself. Runs on the client's event loop.
  */
 public final class SessionCloser {
 
@@ -30,7 +30,7 @@ public final class SessionCloser {
     private final ShardRouter router;
     private final Sessions<PendingOperation> sessions;
 
-    /** Closes nothing yet. */
+    /** Creates the closer. */
     public SessionCloser(
             ClientLoop loop, Transport transport, ShardRouter router, Sessions<PendingOperation> sessions) {
         this.loop = loop;
@@ -39,7 +39,7 @@ public final class SessionCloser {
         this.sessions = sessions;
     }
 
-    /** Closes what can be closed, then runs the task once; at the latest after the time. */
+    /** Closes the sessions that can be closed, then runs the task once, at the latest after the given time. */
     public void close(long millisMax, Runnable then) {
         Countdown countdown = new Countdown(then);
         List<Runnable> sends = new ArrayList<>();
@@ -59,7 +59,7 @@ public final class SessionCloser {
         loop.after(TimeUnit.MILLISECONDS.toNanos(millisMax), countdown::now);
     }
 
-    /** Runs a task when all have counted, or earlier on demand, once. */
+    /** Runs a task once, when the count reaches zero or earlier on demand. */
     private static final class Countdown {
 
         private final Runnable then;

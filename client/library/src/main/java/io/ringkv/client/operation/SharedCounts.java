@@ -11,8 +11,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.IntSupplier;
 
 /**
- * What all clients of a registry count together. A registry keeps the first meter of a name, whoever registers another one: without this
- * only the first client would count. Thread-safe.
+ * The meters shared by all clients of one registry. A registry keeps only the first meter registered under a name, so
+ * without sharing only the first client would be counted. Thread-safe.
  */
 final class SharedCounts {
     private static final Map<MeterRegistry, SharedCounts> OF_REGISTRIES =
@@ -23,13 +23,13 @@ final class SharedCounts {
 
     private SharedCounts() {}
 
-    /** Those of the registry, which are registered when they are asked for first. */
+    /** Returns the meters of the registry, registering them on first use. */
     static SharedCounts of(MeterRegistry registry) {
         return OF_REGISTRIES.computeIfAbsent(registry, first -> {
-            // Must not refer to the registry, which would never be forgotten then.
+            // Must not refer to the registry, or its weak key would never be collected.
             SharedCounts counts = new SharedCounts();
             Gauge.builder("ringkv_client_open_requests", counts, SharedCounts::openRequests)
-                    .description("Unanswered requests")
+                    .description("Outstanding requests")
                     .strongReference(true)
                     .register(first);
             return counts;
@@ -43,16 +43,16 @@ final class SharedCounts {
                 first -> DurationCount.register(
                         registry,
                         "ringkv_client_request_duration_seconds",
-                        "Time from call to answer, retries included",
+                        "Request latency, including retries",
                         first));
     }
 
-    /** A client begins to count. */
+    /** Adds a client to the gauge of open requests. */
     void add(IntSupplier openRequests) {
         open.add(openRequests);
     }
 
-    /** It was closed. */
+    /** Removes a closed client from the gauge. */
     void remove(IntSupplier openRequests) {
         open.remove(openRequests);
     }

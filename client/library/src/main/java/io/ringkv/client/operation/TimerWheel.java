@@ -6,12 +6,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When to look at which element next. Setting, moving and removing a time costs the same however many elements there are;
- * a time is kept to about {@link #TICK_NANOS}, never early.
+ * A hashed timer wheel. Scheduling, rescheduling and cancelling take constant time. Timers have a resolution of about
+ * {@link #TICK_NANOS} and never fire early.
  *
- * <p>Elements lie in slots by time, all laps of the wheel together. Used by one thread; time is a parameter.
+ * <p>A slot holds the elements of all rotations of the wheel. Not thread-safe; the caller supplies the time.
  *
- * @param <E> type of the elements
+ * @param <E> the element type
  */
 final class TimerWheel<E extends TimerWheel.Entry> {
 
@@ -25,7 +25,7 @@ final class TimerWheel<E extends TimerWheel.Entry> {
     private long ticksDone;
     private int size;
 
-    /** An element of a wheel; of one at a time. */
+    /** An element, which can be in one wheel at a time. */
     abstract static class Entry {
         private @Nullable Entry before;
         private @Nullable Entry after;
@@ -44,7 +44,7 @@ final class TimerWheel<E extends TimerWheel.Entry> {
         return size == 0;
     }
 
-    /** Sets the time of an element, instead of an earlier one if it has one. */
+    /** Schedules an element, replacing its previous time if it has one. */
     void schedule(E element, long atNanos) {
         cancel(element);
         Entry entry = element;
@@ -80,7 +80,7 @@ final class TimerWheel<E extends TimerWheel.Entry> {
         size--;
     }
 
-    /** Takes out all elements whose time has come and passes them on; they may be scheduled again meanwhile. */
+    /** Removes all due elements and passes them to the consumer, which may schedule them again. */
     void advance(long nowNanos, Consumer<E> due) {
         long nowTick = (nowNanos - originNanos) / TICK_NANOS;
         List<E> expired = new ArrayList<>();
@@ -97,7 +97,7 @@ final class TimerWheel<E extends TimerWheel.Entry> {
         expired.forEach(due);
     }
 
-    /** Takes out all elements. */
+    /** Removes and returns all elements. */
     List<E> removeAll() {
         List<E> all = new ArrayList<>(size);
         for (Entry first : slots) {

@@ -4,7 +4,7 @@ import io.ringkv.client.connection.ClientLoop;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Wakes operations when their next time has come: a retry, the resolution, the deadline. On the client's loop. */
+/** Wakes operations for a retry, an outcome query or their deadline. Runs on the client's event loop. */
 final class WakeTimer {
 
     private static final long PERIOD_NANOS = 2 * TimerWheel.TICK_NANOS;
@@ -20,7 +20,7 @@ final class WakeTimer {
         this.wheel = new TimerWheel<>(loop.clock().nanos());
     }
 
-    /** Sets, or sets anew, when the operation is woken. */
+    /** Schedules or reschedules the operation. */
     void schedule(PendingOperation operation, long nowNanos) {
         wheel.schedule(operation, operation.wakeAtNanos(nowNanos));
         tickLater();
@@ -30,7 +30,7 @@ final class WakeTimer {
         wheel.cancel(operation);
     }
 
-    /** Takes out all operations that are to be woken, which are all that are not done. */
+    /** Removes and returns all scheduled operations, that is, all that have not completed. */
     List<PendingOperation> removeAll() {
         return wheel.removeAll();
     }

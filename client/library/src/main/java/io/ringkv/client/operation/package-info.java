@@ -1,5 +1,5 @@
 /**
- * The life of a request inside the client: admission, the way to a server, retries, resolution, completion.
+ * The lifecycle of a request in the client: admission, routing, retries, outcome queries and completion.
  *
  * <p>A request crosses from its caller's thread to the event loop once, through {@link
  * io.ringkv.client.operation.OperationInbox}; from then on everything happens on the loop.

@@ -8,20 +8,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What came of one attempt, that is of one sending of a request to one server.
+ * The outcome of one attempt to send a request to one server.
  *
- * @param kind what can be said about its effect
- * @param code the code answered; {@code OK} for success, {@code CONNECTION_LOST} if there was no answer
- * @param leaderNamed whether the answer names another server as leader
- * @param mapImproved whether the answer taught the router a newer record of the shard
- * @param retryAfterMillis how long the server asks to stay away, 0 if it does not
+ * @param kind what is known about its effect
+ * @param code the code of the reply; {@code OK} for success, {@code CONNECTION_LOST} if there was no reply
+ * @param leaderNamed whether the reply names another server as the leader
+ * @param mapImproved whether the reply gave the router a newer shard record
+ * @param retryAfterMillis the backoff that the server asked for; 0 if none
  */
 public record AttemptOutcome(
         Kind kind, ErrorCode code, boolean leaderNamed, boolean mapImproved, long retryAfterMillis) {
 
     /** What can be said about the effect of an attempt. */
     public enum Kind {
-        /** The shard's answer to the request, success or a refused condition. */
+        /** The shard executed the request: a success, a missing key or a failed condition. */
         ANSWERED,
         /** This attempt had no effect and never will have. */
         REFUSED,
@@ -47,16 +47,16 @@ public record AttemptOutcome(
         Objects.requireNonNull(code, "code");
     }
 
-    /** The outcome that a reply with this code stands for if it is the shard's answer to the request; else null. */
+    /** Returns the outcome for a code that means the shard executed the request; otherwise null. */
     public static @Nullable AttemptOutcome answer(ErrorCode code) {
         return ANSWERS.get(code);
     }
 
     /**
-     * The outcome that a reply stands for.
+     * Classifies a reply.
      *
-     * @param write whether the request could change anything
-     * @param notProposed whether the server says that the attempt left no trace in a log
+     * @param write whether the request is a write
+     * @param notProposed whether the server reports that the attempt was not appended to the log
      */
     public static AttemptOutcome ofReply(
             boolean write,
@@ -91,9 +91,9 @@ public record AttemptOutcome(
     }
 
     /**
-     * Whether an attempt refused with this code, without a word about the log, may have reached it. A leader that loses its
-     * office after it appended an entry refuses too; so families that tell of the server's condition prove nothing by
-     * themselves. All others are given before proposal or by the shard's log itself.
+     * Whether an attempt rejected with this code may have reached the log, if the reply does not say. A leader that
+     * steps down after appending an entry also rejects it, so the families that describe the server's condition prove
+     * nothing by themselves. All other codes are returned before the proposal or by the state machine.
      */
     private static boolean mayHaveBeenProposed(ErrorCode code) {
         return switch (code.family()) {

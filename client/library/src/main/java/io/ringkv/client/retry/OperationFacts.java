@@ -1,19 +1,19 @@
 package io.ringkv.client.retry;
 
 /**
- * What is known of a request when an attempt ends.
+ * The state of a request after an attempt, as input for the {@link RetryPolicy}.
  *
- * @param write whether it changes anything, and so has a session and a sequence
+ * @param write whether it is a write, and so has a session and a sequence number
  * @param doubtful whether an earlier attempt may have had, or may still have, an effect
- * @param resolving whether the attempt was to find out what became of the earlier ones
- * @param attempts attempts made so far, this one included
- * @param redirects how often in a row, before this attempt, a server named another
- * @param untriedReplicas replicas not tried yet, 0 after a pause
- * @param remainingMillis time left until the caller must be answered, or, for a write that may become doubtful, until
- *     resolving must begin; never negative
- * @param budgetLeft whether the retry budget allows one more retry
- * @param hopeless whether the request needs a leader and the shard can have none: too few of its voters are up, as far as
- *     the shard map or the voters themselves tell
+ * @param resolving whether the attempt queried the outcome of earlier ones
+ * @param attempts the number of attempts so far, including this one
+ * @param redirects the number of consecutive redirects before this attempt
+ * @param untriedReplicas the number of replicas not tried yet; 0 after a backoff
+ * @param remainingMillis the time until the deadline or, for a write that may be in doubt, until its outcome must be
+ *     queried; never negative
+ * @param budgetLeft whether the retry budget allows another retry
+ * @param quorumLost whether the request needs a leader and too few voters are up to elect one, according to the shard
+ *     map or the voters themselves
  */
 public record OperationFacts(
         boolean write,
@@ -24,7 +24,7 @@ public record OperationFacts(
         int untriedReplicas,
         long remainingMillis,
         boolean budgetLeft,
-        boolean hopeless) {
+        boolean quorumLost) {
 
     /** @throws IllegalArgumentException if a number is negative or a read is doubtful */
     public OperationFacts {
@@ -33,7 +33,7 @@ public record OperationFacts(
                     + ", untriedReplicas " + untriedReplicas + ", remainingMillis " + remainingMillis);
         }
         if (!write && (doubtful || resolving)) {
-            throw new IllegalArgumentException("a read leaves nothing in doubt");
+            throw new IllegalArgumentException("a read cannot be in doubt");
         }
     }
 }

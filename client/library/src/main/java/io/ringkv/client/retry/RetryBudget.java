@@ -1,10 +1,10 @@
 package io.ringkv.client.retry;
 
 /**
- * How many retries a client may add to the load of servers that are in trouble already: a store of them, which successes
- * fill up by a tenth of a retry each, and time by a little. A request that finds it empty slows down.
+ * A token bucket that limits the load that retries add to struggling servers. Each success adds a tenth of a retry, and
+ * the bucket also refills slowly over time. A request that finds it empty backs off for longer.
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 public final class RetryBudget {
 
@@ -20,11 +20,11 @@ public final class RetryBudget {
     private long filledAtNanos;
 
     /**
-     * A full store.
+     * Creates a full bucket.
      *
-     * @param capacity most retries it holds, 1 or more
-     * @param perSuccess retries that a success adds, 0 to 1
-     * @param perSecond retries that a second adds, so that it never stays empty
+     * @param capacity the maximum number of retries it holds, 1 or more
+     * @param perSuccess the retries added by a success, 0 to 1
+     * @param perSecond the retries added per second, so that it never stays empty
      */
     public RetryBudget(double capacity, double perSuccess, double perSecond, long nowNanos) {
         if (capacity < 1 || perSuccess < 0 || perSuccess > 1 || perSecond < 0) {
@@ -38,7 +38,9 @@ public final class RetryBudget {
         this.filledAtNanos = nowNanos;
     }
 
-    /** The full store of one client: a tenth of the successes, and some for the time after a failure of everything. */
+    /**
+     * Creates the bucket of one client: a tenth of its successes, plus a reserve for recovering from a total outage.
+     */
     public static RetryBudget ofClient(long nowNanos) {
         return new RetryBudget(CLIENT_CAPACITY, CLIENT_PER_SUCCESS, CLIENT_PER_SECOND, nowNanos);
     }
@@ -54,7 +56,7 @@ public final class RetryBudget {
         return left >= 1;
     }
 
-    /** A retry is made, allowed or not. */
+    /** Charges one retry, even if the budget does not allow it. */
     public void spend(long nowNanos) {
         fill(nowNanos);
         left = Math.max(0, left - 1);

@@ -2,7 +2,7 @@ package io.ringkv.client.retry;
 
 import io.ringkv.common.error.ErrorCode;
 
-/** What to do after an attempt. */
+/** The next step of a request after an attempt. */
 public sealed interface RetryDecision {
 
     /** The reply is the answer to the caller. */
@@ -11,35 +11,35 @@ public sealed interface RetryDecision {
     }
 
     /**
-     * Send the same request again: for a write with the same session and sequence.
+     * Retry the request; a write keeps its session and sequence number.
      *
-     * @param where to which server
-     * @param delayMillis after a pause of about this long; the caller of the policy adds jitter. 0 = at once
-     * @param refreshMap ask for a newer shard map meanwhile
-     * @param charged whether it counts against the retry budget
+     * @param where the server to send it to
+     * @param delayMillis the backoff, to which the caller of the policy adds jitter; 0 to retry immediately
+     * @param refreshMap whether to request a newer shard map meanwhile
+     * @param charged whether the retry counts against the retry budget
      */
     record Again(Where where, long delayMillis, boolean refreshMap, boolean charged) implements RetryDecision {}
 
-    /** The session is gone and the write was in no session yet: open a new one and send it there. */
+    /** The session has expired and the write had no effect in it: open a new session and send the write there. */
     enum Reopen implements RetryDecision {
         INSTANCE
     }
 
-    /** The write is in doubt and repeating it will not help: ask the shard what became of it. */
+    /** The write is in doubt and a retry will not help: ask the shard for its outcome. */
     enum Resolve implements RetryDecision {
         INSTANCE
     }
 
     /**
-     * Tell the caller that it failed.
+     * Fail the request.
      *
-     * @param code with this code; of the family OUTCOME_UNKNOWN exactly if the write is in doubt
+     * @param code the error code; in the family OUTCOME_UNKNOWN if and only if the write is in doubt
      */
     record GiveUp(ErrorCode code) implements RetryDecision {}
 
     /** To which server a request is sent again. */
     enum Where {
-        /** The one the router believes to be right now, which may be the one just named. */
+        /** The router's current choice, which may be the server just named in a redirect. */
         BELIEVED,
         /** The same as before. */
         SAME,

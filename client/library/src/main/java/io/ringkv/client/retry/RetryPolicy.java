@@ -10,16 +10,16 @@ import io.ringkv.client.retry.RetryDecision.Where;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 
-/** The one place that decides about retries. Pure. */
+/** Makes all retry decisions, as a pure function of the request's state and the attempt's outcome. */
 public final class RetryPolicy {
 
-    /** First pause once no replica is left that was not tried. */
+    /** The first backoff, once every replica has been tried. */
     static final long BACKOFF_FIRST_MILLIS = 10;
 
     /** Longest pause. */
     static final long BACKOFF_LONGEST_MILLIS = 200;
 
-    /** Pause instead of a retry for which there is no budget. */
+    /** The backoff before a retry that exceeds the budget. */
     static final long NO_BUDGET_PAUSE_MILLIS = 500;
 
     private static final int DOUBLINGS_MAX = 10;
@@ -40,7 +40,7 @@ public final class RetryPolicy {
     }
 
     /**
-     * The code for a caller whose time is over.
+     * Returns the error code for a request whose deadline has passed.
      *
      * @param doubtful whether an attempt may have had, or may still have, an effect
      * @param last code of the last refusal, {@code OK} if there was none
@@ -53,12 +53,12 @@ public final class RetryPolicy {
     }
 
     /**
-     * Whether waiting is in vain, because the shard cannot elect a leader before servers come back. An election is ridden
-     * out; that is something else. Every replica that may know better is asked first. What is in doubt stays so and goes
-     * on being asked about: "not applied" may be said only if every attempt was refused before it was proposed.
+     * Whether waiting is pointless because the shard cannot elect a leader until servers return. This differs from an
+     * election, which the client waits out. Every replica that may know better is tried first. A write in doubt keeps
+     * being queried: it may be reported as not applied only if every attempt was rejected before it was proposed.
      */
     private static boolean isQuorumLost(OperationFacts facts, AttemptOutcome outcome) {
-        if (!facts.hopeless() || facts.untriedReplicas() > 0 || outcome.leaderNamed() || outcome.mapImproved()) {
+        if (!facts.quorumLost() || facts.untriedReplicas() > 0 || outcome.leaderNamed() || outcome.mapImproved()) {
             return false;
         }
         ErrorFamily family = outcome.code().family();
@@ -83,7 +83,7 @@ public final class RetryPolicy {
         };
     }
 
-    /** A refusal that no repetition changes. */
+    /** Handles a rejection that a retry cannot change. */
     private static RetryDecision refused(OperationFacts facts, ErrorCode code, boolean doubtful) {
         if (!doubtful) {
             return new GiveUp(code);
@@ -115,7 +115,7 @@ public final class RetryPolicy {
         if (!outcome.leaderNamed()) {
             return again(Where.OTHER, pauseOnceAllTried(facts));
         }
-        // Two servers that name each other must not keep a request running between them.
+        // Back off, so that two servers that name each other as leader cannot bounce a request between them.
         return facts.redirects() == 0
                 ? new Again(Where.BELIEVED, 0, false, false)
                 : again(Where.BELIEVED, backoffMillis(facts));
@@ -146,7 +146,7 @@ public final class RetryPolicy {
         return Math.min(BACKOFF_LONGEST_MILLIS, BACKOFF_FIRST_MILLIS << doublings);
     }
 
-    /** Takes back a retry that would come too late, and slows one down that is beyond the budget. */
+    /** Gives up a retry that would miss the deadline, and delays one that exceeds the budget. */
     private static RetryDecision affordable(
             OperationFacts facts, AttemptOutcome outcome, Again again, boolean doubtful) {
         Again affordable = again;
@@ -164,7 +164,7 @@ public final class RetryPolicy {
         return new GiveUp(overBudget ? ErrorCode.RETRY_BUDGET_EXHAUSTED : notApplied(outcome.code()));
     }
 
-    /** The last refusal in the words of a caller, who does not care which server refused why. */
+    /** Maps the last rejection to a code for the caller, who does not care about individual servers. */
     private static ErrorCode notApplied(ErrorCode last) {
         if (last.family() == ErrorFamily.OVERLOADED || last.family() == ErrorFamily.UNAVAILABLE) {
             return last == ErrorCode.CONNECTION_LOST ? ErrorCode.UNAVAILABLE : last;

@@ -1,9 +1,9 @@
 /**
- * When to try again, where, and what to tell the caller: pure decisions, without clock, randomness or connections.
+ * Decides when and where to retry, and which error to report. Pure functions without a clock, randomness or I/O.
  *
- * <p>Invariants ("Exactly once" in docs/architecture.md). A caller is told "not applied" only if every attempt certainly was
- * not, or the shard said so from its log. A write whose fate is in doubt is repeated with the same session and sequence, or
- * resolved, and never sent as a new one. No caller waits longer than its time limit for a retry.
+ * <p>Invariants (see "Exactly once" in docs/architecture.md): a write is reported as not applied only if every attempt
+ * certainly had no effect, or the shard confirmed it through its log. A write in doubt is retried with the same session
+ * and sequence number, or resolved, and is never sent as a new write. Retries never extend a request's timeout.
  */
 @NullMarked
 package io.ringkv.client.retry;

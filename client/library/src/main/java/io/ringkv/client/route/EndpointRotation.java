@@ -20,9 +20,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which address to ask next for the shard map: the endpoints given, then servers and managers of the map, round after
- * round. It begins anywhere: many clients that are started, or cut off, at the same time must not all go to the first.
- * Remembers what was wrong with each. Used by one thread.
+ * Chooses the next address to ask for the shard map. It cycles through the configured endpoints and the servers and
+ * managers in the map, starting at a random endpoint, so that clients that start or reconnect together do not all pick
+ * the same one. Remembers why each address failed. Not thread-safe.
  */
 final class EndpointRotation {
 
@@ -39,7 +39,7 @@ final class EndpointRotation {
     private int position;
     private int candidates;
     private int failuresInRow;
-    private boolean metWithoutMap;
+    private boolean reachedWithoutMap;
 
     EndpointRotation(List<HostPort> endpoints, RandomGenerator random) {
         this.endpoints = List.copyOf(endpoints);
@@ -80,9 +80,9 @@ final class EndpointRotation {
     }
 
     /**
-     * An address was of no use.
+     * Records that an address failed.
      *
-     * @return milliseconds to wait before the next is tried: none while there are some that did not fail in this round
+     * @return the milliseconds to wait before trying the next one; 0 until all addresses have failed in this round
      */
     long failed(HostPort endpoint, RingKvException reason) {
         if (problems.size() < PROBLEMS_MAX || problems.containsKey(endpoint)) {
@@ -97,25 +97,25 @@ final class EndpointRotation {
         return pauseMillis / 2 + random.nextLong(pauseMillis / 2 + 1);
     }
 
-    /** How many times in a row all addresses were of no use. */
+    /** Returns the number of consecutive rounds in which all addresses failed. */
     int rounds() {
         return failuresInRow / Math.max(1, candidates);
     }
 
     /** A process answered but knows no map. */
     void withoutMap(HostPort endpoint) {
-        metWithoutMap = true;
-        problems.put(endpoint, new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "It knows no shard map yet"));
+        reachedWithoutMap = true;
+        problems.put(endpoint, new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The process has no shard map yet"));
     }
 
     /** A process gave a map. */
     void succeeded() {
         failuresInRow = 0;
-        metWithoutMap = false;
+        reachedWithoutMap = false;
         problems.clear();
     }
 
-    /** Why there is no map. */
+    /** Returns an exception that explains why there is no map. */
     RingKvException explain() {
         for (RingKvException problem : problems.values()) {
             if (problem.code() == ErrorCode.WRONG_CLUSTER) {
@@ -128,11 +128,11 @@ final class EndpointRotation {
                 .append(": ")
                 .append(problem.details()
                         .getOrDefault(FailureStatus.REASON, problem.code().name())));
-        ErrorCode code = metWithoutMap ? ErrorCode.NOT_BOOTSTRAPPED : ErrorCode.NO_ENDPOINT_REACHABLE;
+        ErrorCode code = reachedWithoutMap ? ErrorCode.NOT_BOOTSTRAPPED : ErrorCode.NO_ENDPOINT_REACHABLE;
         return RingKvException.builder(code)
                 .sentence(
-                        metWithoutMap
-                                ? "None of the addresses " + endpoints + " knows a shard map yet"
+                        reachedWithoutMap
+                                ? "None of the addresses " + endpoints + " has a shard map yet"
                                 : "None of the addresses " + endpoints + " answers")
                 .reason(reasons.toString())
                 .build();

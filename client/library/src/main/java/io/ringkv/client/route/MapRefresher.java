@@ -4,16 +4,16 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import org.jspecify.annotations.Nullable;
 
-/** Asks for a newer shard map. On the client's loop. */
+/** Requests a newer shard map. Runs on the client's event loop. */
 public interface MapRefresher {
 
     /**
-     * Asks soon, and not more often than makes sense.
+     * Schedules a rate-limited refresh.
      *
-     * @param informed a server that seems to have a newer map; null if none does
+     * @param informed a server that seems to have a newer map; null if there is none
      */
     void refresh(@Nullable ServerId informed);
 
-    /** Why no request can be routed, as far as is known: nobody answers, or there is nothing to route to yet. */
+    /** Explains why requests cannot be routed: no endpoint responds, or the cluster has no shards yet. */
     RingKvException noRoute();
 }

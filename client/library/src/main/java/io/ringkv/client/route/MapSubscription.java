@@ -30,10 +30,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the router's shard map up to date by a subscription to one process of the cluster, whichever answers: first the
- * endpoints that were given, then those that the map names. A process that is silent is left for the next.
+ * Keeps the router's shard map up to date by subscribing to one process of the cluster. It tries the configured
+ * endpoints in turn, starting from a random one, and also the addresses in the map. If the process becomes
+ * unresponsive, it moves on to the next.
  *
- * <p>All on the client's loop.
+ * <p>Runs on the client's event loop.
  */
 public final class MapSubscription implements MapRefresher {
 
@@ -42,14 +43,14 @@ public final class MapSubscription implements MapRefresher {
     private static final long TICK_MILLIS = 250;
 
     /**
-     * Within this time a process must give a map; its neighbours may have one. Twice as long in each round in which none did: all of
-     * them may be slow, or the way to them, and to begin anew would never end.
+     * The time that a process has to deliver a map before the next one is tried. It doubles after each round without a
+     * map; otherwise a client would never get one if all processes, or the network, are slow.
      */
     private static final long FIRST_MAP_MILLIS_MAX = 1_500;
 
     private static final int DOUBLINGS_MAX = 3;
 
-    /** Processes give a sign of life every 5 s. */
+    /** Processes send a heartbeat every 5 s. */
     private static final long SILENCE_MILLIS_MAX = 7_000;
 
     private static final long REFRESH_INTERVAL_MILLIS = 50;
@@ -67,12 +68,12 @@ public final class MapSubscription implements MapRefresher {
     private boolean closed;
 
     /**
-     * Subscribes to nothing yet.
+     * Creates the subscription without starting it.
      *
-     * @param endpoints where to begin
-     * @param channels connections to servers that exist already
-     * @param onLearned told when the router learned something
-     * @param random for the length of pauses
+     * @param endpoints the configured endpoints
+     * @param channels looks up an existing connection to a server
+     * @param onLearned called when the router's map has changed
+     * @param random chooses the first endpoint and the jitter of backoffs
      */
     public MapSubscription(
             ClientLoop loop,
@@ -91,7 +92,7 @@ public final class MapSubscription implements MapRefresher {
         this.refreshedAtNanos = loop.clock().nanos() - TimeUnit.MILLISECONDS.toNanos(REFRESH_INTERVAL_MILLIS);
     }
 
-    /** Subscribes to the first endpoint. */
+    /** Subscribes to a random endpoint. */
     public void start() {
         watchNext();
         loop.after(TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS), this::tick);
@@ -102,7 +103,7 @@ public final class MapSubscription implements MapRefresher {
         return Optional.ofNullable(watch).map(present -> present.channel);
     }
 
-    /** Leaves the process subscribed to for the next one, because it is of no use. */
+    /** Drops the current process and subscribes to the next one. */
     public void abandon(RingKvException reason) {
         if (watch != null) {
             watch.end(reason);
@@ -175,21 +176,22 @@ public final class MapSubscription implements MapRefresher {
         if (known != null && !known.cluster().equals(map.cluster())) {
             throw new RingKvException(
                     ErrorCode.WRONG_CLUSTER,
-                    from + " is of cluster " + map.cluster() + "; this client is of " + known.cluster());
+                    from + " belongs to cluster " + map.cluster() + ", but this client is connected to cluster "
+                            + known.cluster());
         }
         if (router.learn(map)) {
             onLearned.run();
         }
     }
 
-    /** The answer to a single question for the map. */
+    /** Receives the reply to a single GetShardMap call. */
     private final class OneMap implements io.grpc.stub.StreamObserver<GetShardMapReply> {
 
         @Override
         public void onNext(GetShardMapReply reply) {
             loop.execute(() -> {
                 try {
-                    learn(ShardMapMessages.fromMessage(reply.getShardMap()), "The server asked");
+                    learn(ShardMapMessages.fromMessage(reply.getShardMap()), "The contacted server");
                 } catch (RingKvException e) {
                     log.warn("event=shard-map-refused reason=\"{}\"", e.getMessage());
                 }
@@ -203,7 +205,7 @@ public final class MapSubscription implements MapRefresher {
 
         @Override
         public void onCompleted() {
-            // The map came before.
+            // onNext has already handled the map.
         }
     }
 
@@ -213,7 +215,7 @@ public final class MapSubscription implements MapRefresher {
         private final HostPort endpoint;
         private final ManagedChannel channel;
         private final long firstMapMillisMax = FIRST_MAP_MILLIS_MAX << Math.min(rotation.rounds(), DOUBLINGS_MAX);
-        private final IdleTimer silence = new IdleTimer(
+        private final IdleTimer idle = new IdleTimer(
                 TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS), loop.clock().nanos());
         private @Nullable ClientCallStreamObserver<WatchShardMapRequest> call;
         private boolean mapKnown;
@@ -241,16 +243,16 @@ public final class MapSubscription implements MapRefresher {
 
         void checkSilence() {
             long limitMillis = mapKnown ? SILENCE_MILLIS_MAX : firstMapMillisMax;
-            if (silence.count(loop.clock().nanos()) >= TimeUnit.MILLISECONDS.toNanos(limitMillis)) {
+            if (idle.count(loop.clock().nanos()) >= TimeUnit.MILLISECONDS.toNanos(limitMillis)) {
                 end(new RingKvException(
-                        ErrorCode.UNAVAILABLE, "It told nothing of a shard map for " + limitMillis + " ms"));
+                        ErrorCode.UNAVAILABLE, "The process sent no shard map update for " + limitMillis + " ms"));
             }
         }
 
         void cancel() {
             ended = true;
             if (call != null) {
-                call.cancel("not needed any more", null);
+                call.cancel("no longer needed", null);
             }
             channel.shutdownNow();
         }
@@ -268,7 +270,7 @@ public final class MapSubscription implements MapRefresher {
 
         @Override
         public void onNext(ShardMapUpdate update) {
-            loop.execute(() -> heard(update));
+            loop.execute(() -> received(update));
         }
 
         @Override
@@ -278,10 +280,10 @@ public final class MapSubscription implements MapRefresher {
 
         @Override
         public void onCompleted() {
-            loop.execute(() -> end(new RingKvException(ErrorCode.UNAVAILABLE, "It ended the subscription")));
+            loop.execute(() -> end(new RingKvException(ErrorCode.UNAVAILABLE, "The process ended the subscription")));
         }
 
-        private void heard(ShardMapUpdate update) {
+        private void received(ShardMapUpdate update) {
             if (ended) {
                 return;
             }
@@ -295,9 +297,9 @@ public final class MapSubscription implements MapRefresher {
                 rotation.withoutMap(endpoint);
                 return;
             }
-            // A process without a map gives signs of life too, but they are not what is waited for.
+            // A process without a map sends heartbeats too, but they must not reset the timeout.
             mapKnown = true;
-            silence.heard();
+            idle.reset();
             rotation.succeeded();
         }
 

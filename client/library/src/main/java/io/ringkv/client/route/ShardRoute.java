@@ -10,8 +10,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The way to one shard: its newest known record, and the server believed to lead it. The belief comes from what servers
- * answer, else from hints in the shard map; it may always be wrong.
+ * The routing state of one shard: its latest known record and its presumed leader. The leader is learned from replies
+ * or, failing that, from hints in the shard map, and may always be wrong.
  */
 public final class ShardRoute {
 
@@ -21,7 +21,9 @@ public final class ShardRoute {
     private long leaderTerm;
     private int rotation;
 
-    /** Life of the shard to which {@link #revisionSeen} belongs: that of the record, or a later one that others have seen. */
+    /**
+     * The incarnation that {@link #revisionSeen} belongs to: the record's, or a later one from a joined session token.
+     */
     private int incarnationSeen;
 
     private long revisionSeen;
@@ -72,7 +74,7 @@ public final class ShardRoute {
         }
     }
 
-    /** Latest incarnation of which this client knows; its record may still be under way. */
+    /** The latest incarnation known to this client. Its record may not have arrived yet. */
     public int incarnationSeen() {
         return incarnationSeen;
     }
@@ -83,9 +85,9 @@ public final class ShardRoute {
     }
 
     /**
-     * The least revision that shows all of that, on a replica of some incarnation: none does if that is over.
+     * Returns the minimum revision for a session read. No revision of a superseded incarnation is sufficient.
      *
-     * @param incarnation which is asked; the route may have a newer one by now
+     * @param incarnation the incarnation that the request is sent to; the route may have a newer one by now
      */
     public long revisionWanted(int incarnation) {
         return incarnationSeen == incarnation ? revisionSeen : Long.MAX_VALUE;
@@ -101,7 +103,7 @@ public final class ShardRoute {
         }
     }
 
-    /** A hint from the shard map's publisher: one that is no news does not outweigh what servers answered since. */
+    /** Applies a published leader hint. A hint from a known term does not override what servers have replied since. */
     void leaderPublished(ServerId server, long term) {
         if (term > leaderTerm || (leader == null && term == leaderTerm)) {
             leaderTerm = term;
@@ -110,7 +112,7 @@ public final class ShardRoute {
     }
 
     /** A server named the leader, or answered as leader itself. */
-    public void leaderHeard(ServerId server) {
+    public void leaderLearned(ServerId server) {
         leader = server;
     }
 
@@ -122,11 +124,11 @@ public final class ShardRoute {
     }
 
     /**
-     * The server to ask for something that needs the leader: the one believed to lead, unless it is unusable or was tried;
-     * else the next of the others, in rotation.
+     * Chooses the server for a request that needs the leader: the presumed leader, unless it is unusable or was tried;
+     * otherwise the next voter in rotation.
      *
-     * @param usable whether it makes sense to send to a server now
-     * @param tried servers to leave out
+     * @param usable whether a server can be sent to now
+     * @param tried the servers to exclude
      * @return null if none is left
      */
     public @Nullable ServerId chooseLeader(Predicate<ServerId> usable, List<ServerId> tried) {

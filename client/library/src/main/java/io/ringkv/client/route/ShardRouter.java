@@ -14,10 +14,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The shard map as this client knows it, and a {@link ShardRoute} per shard. Learns from published maps, from single
- * records that come with refusals, and from who answers; of two records of a shard it keeps the newer.
+ * Holds the client's shard map and a {@link ShardRoute} per shard. It is updated from published maps, from shard
+ * records attached to rejections, and from replies. Of two records of a shard it keeps the newer.
  *
- * <p>Used by one thread.
+ * <p>Not thread-safe.
  */
 public final class ShardRouter {
 
@@ -27,7 +27,7 @@ public final class ShardRouter {
 
     private @Nullable ShardMap map;
 
-    /** Knows nothing yet. */
+    /** Creates a router without a map. */
     public ShardRouter() {}
 
     /** The map; null before the first. */
@@ -41,17 +41,17 @@ public final class ShardRouter {
     }
 
     /**
-     * Takes a published map.
+     * Merges a published map.
      *
      * @return whether anything was learned
-     * @throws IllegalArgumentException if it is of another cluster than the map known
+     * @throws IllegalArgumentException if it belongs to another cluster than the map known
      */
-    public boolean learn(ShardMap heard) {
-        return replace(map == null ? heard : map.merge(heard));
+    public boolean learn(ShardMap received) {
+        return replace(map == null ? received : map.merge(received));
     }
 
     /**
-     * Takes a change of a published map.
+     * Applies a diff between published maps.
      *
      * @return whether it could be applied; if not, the whole map is needed
      */
@@ -64,15 +64,15 @@ public final class ShardRouter {
     }
 
     /**
-     * Takes the record of one shard.
+     * Merges the record of one shard.
      *
      * @return whether anything was learned
      */
-    public boolean learn(ShardRecord heard) {
-        return map != null && replace(map.merge(heard));
+    public boolean learn(ShardRecord received) {
+        return map != null && replace(map.merge(received));
     }
 
-    @SuppressWarnings("ReferenceEquality") // A map from which nothing was learned is the same one.
+    @SuppressWarnings("ReferenceEquality") // A merge that changes nothing returns the same instance.
     private boolean replace(ShardMap newer) {
         if (newer == map) {
             return false;
@@ -114,7 +114,7 @@ public final class ShardRouter {
         return revisions;
     }
 
-    /** Others have written or seen these revisions; those of former incarnations mean nothing any more. */
+    /** Merges the revisions of a session token. Those of earlier incarnations are ignored. */
     public void joinRevisions(Map<SessionToken.ShardLife, Long> revisions) {
         revisions.forEach((life, revision) -> {
             ShardRoute route = routes.get(life.shard());
@@ -126,13 +126,16 @@ public final class ShardRouter {
         });
     }
 
-    /** The way to the shard that has the token; null if that is not known. */
+    /** Returns the route to the shard that owns the token; null if it is unknown. */
     public @Nullable ShardRoute route(Token token) {
         ShardRecord record = map == null ? null : map.shardFor(token);
         return record == null ? null : routes.get(record.id());
     }
 
-    /** The way to the shard of the first of the tokens that do not lie on the given one's; null if all do. */
+    /**
+     * Returns the route of the first token that belongs to a different shard than the given route; null if there is
+     * none.
+     */
     public @Nullable ShardRoute otherRoute(ShardRoute route, List<Token> tokens) {
         for (Token token : tokens) {
             ShardRoute other = route(token);
@@ -144,14 +147,13 @@ public final class ShardRouter {
     }
 
     /**
-     * Servers that count as lost, if those are so many of the shard's voters that it can have no leader; empty while it can,
-     * as far as the map tells.
+     * Returns the shard's voters that are DOWN or REMOVED in the map, if no majority is left; otherwise an empty list.
      */
     public List<ServerId> lostMajority(ShardRoute route) {
         return map == null ? List.of() : map.lostMajority(route.record());
     }
 
-    /** The way to a shard; null if it is not known. */
+    /** Returns the route to a shard; null if it is unknown. */
     public @Nullable ShardRoute route(ShardId shard) {
         return routes.get(shard);
     }

@@ -1,5 +1,5 @@
 /**
- * Where a request goes: the shard map as known, who is believed to lead each shard, and how both are kept up to date.
+ * Request routing: the client's shard map, the presumed leader of each shard, and the code that keeps both up to date.
  *
  * <p>Used on the client's event loop only.
  */

@@ -3,14 +3,15 @@ package io.ringkv.client.session;
 import io.ringkv.common.limit.Limits;
 
 /**
- * The sequences of one session: given once, in order, from 1; and the floor, which is the smallest one still awaited.
+ * Allocates the sequence numbers of one session, in order from 1, and tracks the floor: the smallest one still
+ * outstanding.
  *
- * <p>A shard keeps results of {@value Limits#SESSION_WINDOW} sequences from the floor on, so no sequence that far above it
- * is given. Used by one thread.
+ * <p>A shard keeps the results of {@value Limits#SESSION_WINDOW} sequence numbers starting at the floor, so none beyond
+ * that window is allocated. Not thread-safe.
  */
 public final class SequenceWindow {
 
-    /** Whether a sequence of the window was released, at the remainder of its division by the window's size. */
+    /** Whether each sequence number in the window was released, indexed modulo the window size. */
     private final boolean[] released = new boolean[Limits.SESSION_WINDOW];
 
     private long floor = 1;

@@ -10,11 +10,11 @@ import java.util.TreeMap;
 /**
  * The sessions of one client, by shard.
  *
- * <p>Each shard sees a client id of its own, made from the client's: when a shard is split, both parts inherit its
- * sessions, and a part with a new number must not take the client's new session, whose sequences begin anew, for the
- * inherited one.
+ * <p>Each shard sees a different client id, derived from the client's. When a shard is split, both parts inherit its
+ * sessions, and the part with a new shard id must not confuse the client's new session, whose sequence numbers restart,
+ * with the inherited one.
  *
- * @param <W> what waits for a free sequence
+ * @param <W> the type of the writes that wait for a sequence number
  */
 public final class Sessions<W> {
 

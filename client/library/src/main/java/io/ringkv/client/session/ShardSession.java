@@ -9,20 +9,20 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session of this client on one shard. It opens with the first write; until its id is known every write carries the
- * client id instead, by which the shard finds the session or opens it.
+ * The session of this client on one shard. The first write opens it. Until its id is known, every write carries the
+ * client id instead, which the shard uses to find or open the session.
  *
- * <p>A <em>generation</em> is one life of the session on the shard. A write that may have reached the shard in one
- * generation must never be sent in another, where nothing is known of it: it would be applied again.
+ * <p>The <em>generation</em> increases each time the session is lost and has to be reopened. A write that may have
+ * reached the shard in one generation must never be sent in another, where it would be applied again.
  *
- * @param <W> what waits for a free sequence
+ * @param <W> the type of the writes that wait for a sequence number
  */
 public final class ShardSession<W> {
 
     private final ClientId client;
     private final SequenceWindow window = new SequenceWindow();
     private final Set<W> waiting = new LinkedHashSet<>();
-    private final Set<W> passedOver = new HashSet<>();
+    private final Set<W> shedWrites = new HashSet<>();
     private long answerNanos;
     private int incarnation;
     private int generation;
@@ -45,7 +45,7 @@ public final class ShardSession<W> {
         return id;
     }
 
-    /** Number of the session's present life. */
+    /** The current generation. */
     public int generation() {
         return generation;
     }
@@ -70,7 +70,7 @@ public final class ShardSession<W> {
         }
     }
 
-    /** The shard is in this incarnation; in another one than before, no session of the former is known. */
+    /** Records the shard's incarnation. A new incarnation has none of the old sessions. */
     void seen(int presentIncarnation) {
         if (presentIncarnation != incarnation) {
             incarnation = presentIncarnation;
@@ -88,45 +88,45 @@ public final class ShardSession<W> {
         openingsUnanswered--;
     }
 
-    /** A write ended without anybody knowing its outcome. */
+    /** Records that a write ended with an unknown outcome. */
     public void leaveInDoubt() {
         leftInDoubt = true;
     }
 
     /**
-     * Whether the session may be closed on the shard. Not while a copy of a write that opens it may still be under way: it
-     * would open it again and be applied again.
+     * Whether the session can be closed. It cannot while a copy of an opening write may still be in flight, because
+     * that copy would reopen the session and be applied again.
      */
     public boolean isClosable() {
         return id != 0 && window.isIdle() && openingsUnanswered == 0 && !leftInDoubt;
     }
 
-    /** What waits until a sequence is free; whoever waits may also take itself out. */
+    /** The writes that wait for a sequence number. A write may remove itself. */
     public Set<W> waiting() {
         return waiting;
     }
 
-    /** What has waited too long to be sent, until it takes itself out. */
-    public Set<W> passedOver() {
-        return passedOver;
+    /** The writes that waited too long to be sent. Each removes itself when it fails. */
+    public Set<W> shedWrites() {
+        return shedWrites;
     }
 
-    /** A write was answered so long after it got its sequence. */
+    /** Records the latency of a write, measured from when it got its sequence number. */
     public void answeredAfter(long nanos) {
         answerNanos = nanos;
     }
 
-    /** How long that took the last time; 0 before the first. */
+    /** The latency of the last write; 0 before the first. */
     public long answerNanos() {
         return answerNanos;
     }
 
-    /** How long the shard would take for all that is unanswered, a full window at a time. */
+    /** Estimates how long the shard needs for all outstanding writes, at one full window per round trip. */
     public long backlogNanos() {
-        return answerNanos * (1 + (waiting.size() + passedOver.size()) / Limits.SESSION_WINDOW);
+        return answerNanos * (1 + (waiting.size() + shedWrites.size()) / Limits.SESSION_WINDOW);
     }
 
-    /** Takes out what has waited longest, if a sequence is free now. */
+    /** Removes and returns the oldest waiting write if a sequence number is free; otherwise null. */
     public @Nullable W pollReady() {
         if (waiting.isEmpty() || window.isFull()) {
             return null;

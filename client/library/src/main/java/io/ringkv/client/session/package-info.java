@@ -1,8 +1,8 @@
 /**
- * Sessions of exactly-once writes: one per shard, with its sequences, its floor, and what is in doubt: see "Exactly once" in
- * docs/architecture.md.
+ * Sessions for exactly-once writes: one per shard, with its sequence numbers, its floor and its writes in doubt. See
+ * "Exactly once" in docs/architecture.md.
  *
- * <p>Plain state without threads or connections; used on the client's event loop only.
+ * <p>Plain state without threads or connections; used only on the client's event loop.
  */
 @NullMarked
 package io.ringkv.client.session;

@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
-/** The running parts of one client. */
+/** Creates, connects and closes the components of one client. */
 public final class ClientCore {
 
     private static final long SESSIONS_CLOSE_MILLIS_MAX = 500;
@@ -67,7 +67,7 @@ public final class ClientCore {
                 connector,
                 StreamSettings.of(client, options.software()),
                 new ConnectionMetrics(options.meterRegistry()),
-                this::ringEpochHeard);
+                this::ringEpochReported);
         this.subscription = new MapSubscription(
                 loop, connector, options.endpoints(), router, links::channel, this::mapLearned, random);
         Sessions<PendingOperation> sessions = new Sessions<>(client);
@@ -162,22 +162,23 @@ public final class ClientCore {
         return subscription.noRoute();
     }
 
-    /** Has an answer fail when the client is closed, if it has not been given by then. */
-    public void owe(CompletableFuture<?> answer) {
+    /** Registers a future to be failed if the client is closed before it completes. */
+    public void track(CompletableFuture<?> answer) {
         answers.add(answer);
     }
 
     /**
-     * Has an answer fail when the client is closed.
+     * Registers a future to be failed if the client is closed before it completes.
      *
-     * @param late what to do if it is not answered within this time
+     * @param late runs if the future has not completed within the given time
      */
-    public void owe(CompletableFuture<?> answer, Duration time, Runnable late) {
+    public void track(CompletableFuture<?> answer, Duration time, Runnable late) {
         answers.add(answer, time, late);
     }
 
     /**
-     * Does something for an answer as soon as a shard map is known, which may be at once; nothing if the answer is given before.
+     * Runs the task as soon as a shard map is known, possibly immediately. A waiting task is dropped if the future
+     * completes.
      */
     public void whenMapKnown(CompletableFuture<?> answer, Runnable task) {
         if (router.map() != null) {
@@ -197,13 +198,13 @@ public final class ClientCore {
         runner.mapLearned();
     }
 
-    private void ringEpochHeard(ServerId server, long ringEpoch) {
+    private void ringEpochReported(ServerId server, long ringEpoch) {
         if (ringEpoch > router.ringEpoch()) {
             subscription.refresh(server);
         }
     }
 
-    /** Ends everything, 1 s at most; on the loop's own thread without waiting. */
+    /** Closes the client and waits at most 1 s. Does not wait when called on the event loop. */
     public void close() {
         if (!closed.compareAndSet(false, true)) {
             return;
@@ -212,7 +213,7 @@ public final class ClientCore {
         try {
             loop.execute(() -> beginClose(done));
         } catch (RingKvException loopHasEnded) {
-            // Its owner has ended it first, and all connections with it.
+            // The owner of the event loop has already shut it down, which closed all connections.
             return;
         }
         if (loop.isCurrentThread()) {

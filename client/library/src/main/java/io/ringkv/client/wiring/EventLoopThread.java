@@ -9,7 +9,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** A client's loop on an event loop of the transport, so that what the transport reports is already on it. */
+/** Implements {@link ClientLoop} on a Netty event loop, so that transport callbacks need no thread switch. */
 final class EventLoopThread implements ClientLoop {
 
     private final EventLoop loop;

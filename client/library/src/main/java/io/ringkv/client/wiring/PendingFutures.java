@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Futures that callers wait for although no single request stands for them: the answer to several, or to none yet. Nobody waits
- * for ever: each fails when the client is closed, and nothing is kept for it once it is answered.
+ * Tracks futures that do not correspond to a single request, such as a multi-get or a wait for the shard map. Each one
+ * fails when the client is closed, and its state is released as soon as it completes.
  *
- * <p>On the client's loop; the futures may be completed by any thread.
+ * <p>Runs on the client's event loop; any thread may complete the futures.
  */
 final class PendingFutures {
     private final ClientLoop loop;
@@ -35,7 +35,7 @@ final class PendingFutures {
         whenDone(answer, () -> whenClosed.remove(failure));
     }
 
-    /** @param late what to do if it is not answered within this time */
+    /** @param late runs if the future has not completed within the given time */
     void add(CompletableFuture<?> answer, Duration time, Runnable late) {
         add(answer);
         ClientLoop.Timer timer = loop.after(time.toNanos(), () -> {
@@ -50,7 +50,7 @@ final class PendingFutures {
         CompletableFuture<?> unused = answer.whenComplete((result, failure) -> loop.execute(task));
     }
 
-    /** Has this done when there is a shard map, if the answer is still open then. */
+    /** Runs the task when a shard map arrives, unless the future has completed by then. */
     void awaitMap(CompletableFuture<?> answer, Runnable task) {
         if (!answer.isDone()) {
             whenMapKnown.add(task);
@@ -71,6 +71,6 @@ final class PendingFutures {
 
     private static void fail(CompletableFuture<?> answer) {
         answer.completeExceptionally(
-                new RingKvException(ErrorCode.CLIENT_CLOSED, "The client was closed before the answer came"));
+                new RingKvException(ErrorCode.CLIENT_CLOSED, "The client was closed before the reply arrived"));
     }
 }

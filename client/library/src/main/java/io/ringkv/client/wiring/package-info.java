@@ -1,4 +1,4 @@
-/** How the parts of a client are put together; the place where its clock, its random numbers and its thread come from. */
+/** Assembles a client from its components and provides its clock, its random numbers and its thread. */
 @NullMarked
 package io.ringkv.client.wiring;
 

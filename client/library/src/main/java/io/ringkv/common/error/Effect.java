@@ -1,12 +1,12 @@
 package io.ringkv.common.error;
 
-/** What a code says about the data: whether the request it answers has changed any. */
+/** Whether a request that ended with a given code changed any data. */
 public enum Effect {
 
-    /** Done as asked. */
+    /** The request was applied. */
     APPLIED("yes"),
 
-    /** Certainly not applied, and no late copy of the attempt will be: safe to send again, or to give up. */
+    /** The attempt was not applied, and no delayed copy of it will be. It is safe to retry or to give up. */
     NOT_APPLIED("no"),
 
     /** May or may not have been applied, now or later. */

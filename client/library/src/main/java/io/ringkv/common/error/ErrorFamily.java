@@ -3,52 +3,52 @@ package io.ringkv.common.error;
 import static io.ringkv.common.error.Effect.NOT_APPLIED;
 
 /**
- * The decision an error asks of its caller. Every code belongs to one family, by the hundreds of its number, so a
- * receiver can decide about codes younger than itself.
+ * A group of error codes that call for the same reaction. The hundreds of a code's number determine its family, so a
+ * receiver can handle codes from newer releases.
  *
- * <p>A code describes one <em>attempt</em>. A request as a whole is "not applied" only if every attempt was refused that
- * way; the client library keeps count.
+ * <p>A code describes one <em>attempt</em>. A request as a whole is "not applied" only if that is true of every
+ * attempt; the client library tracks this.
  */
 public enum ErrorFamily {
     /** No error; its only number is 0. */
-    OK(0, Effect.APPLIED, ExitCode.OK, GrpcStatus.OK, "Go on."),
-    INVALID_ARGUMENT(1, NOT_APPLIED, ExitCode.USAGE, GrpcStatus.INVALID_ARGUMENT, "Change the request."),
-    NOT_FOUND(2, NOT_APPLIED, ExitCode.NOT_FOUND, GrpcStatus.NOT_FOUND, "Accept that it does not exist."),
+    OK(0, Effect.APPLIED, ExitCode.OK, GrpcStatus.OK, "Continue."),
+    INVALID_ARGUMENT(1, NOT_APPLIED, ExitCode.USAGE, GrpcStatus.INVALID_ARGUMENT, "Correct the request."),
+    NOT_FOUND(2, NOT_APPLIED, ExitCode.NOT_FOUND, GrpcStatus.NOT_FOUND, "Handle the missing key or object."),
     CONDITION_FAILED(
             3,
             NOT_APPLIED,
             ExitCode.CONDITION_FAILED,
             GrpcStatus.FAILED_PRECONDITION,
-            "Read the present state and decide anew."),
-    /** Includes being not responsible for a key. */
+            "Read the current state before trying again."),
+    /** Includes requests sent to a shard that does not own the key. */
     STALE(
             4,
             NOT_APPLIED,
             ExitCode.UNAVAILABLE,
             GrpcStatus.ABORTED,
-            "Refresh what is out of date (shard map, session, position), then send again."),
-    NOT_LEADER(5, NOT_APPLIED, ExitCode.UNAVAILABLE, GrpcStatus.ABORTED, "Send to the leader."),
-    OVERLOADED(6, NOT_APPLIED, ExitCode.UNAVAILABLE, GrpcStatus.RESOURCE_EXHAUSTED, "Wait as told, then send again."),
+            "Refresh the outdated shard map, session or position, then retry."),
+    NOT_LEADER(5, NOT_APPLIED, ExitCode.UNAVAILABLE, GrpcStatus.ABORTED, "Retry at the leader."),
+    OVERLOADED(6, NOT_APPLIED, ExitCode.UNAVAILABLE, GrpcStatus.RESOURCE_EXHAUSTED, "Retry after the suggested delay."),
     READ_ONLY(
             7,
             NOT_APPLIED,
             ExitCode.LIMIT,
             GrpcStatus.RESOURCE_EXHAUSTED,
-            "Stop writing until there is space; reads and deletes go on."),
-    UNAVAILABLE(8, NOT_APPLIED, ExitCode.UNAVAILABLE, GrpcStatus.UNAVAILABLE, "Try again later or elsewhere."),
+            "Stop writing until disk space is available; reads and deletes still work."),
+    UNAVAILABLE(8, NOT_APPLIED, ExitCode.UNAVAILABLE, GrpcStatus.UNAVAILABLE, "Retry later or at another server."),
     OUTCOME_UNKNOWN(
             9,
             Effect.UNKNOWN,
             ExitCode.OUTCOME_UNKNOWN,
             GrpcStatus.UNKNOWN,
-            "Find out what happened before sending anything that must not happen twice."),
-    FORBIDDEN(10, NOT_APPLIED, ExitCode.FORBIDDEN, GrpcStatus.PERMISSION_DENIED, "Do not retry; it is refused."),
+            "Check whether the write was applied before repeating one that is not idempotent."),
+    FORBIDDEN(10, NOT_APPLIED, ExitCode.FORBIDDEN, GrpcStatus.PERMISSION_DENIED, "Do not retry."),
     INTERNAL(
             11,
             Effect.UNKNOWN,
             ExitCode.FAILURE,
             GrpcStatus.INTERNAL,
-            "Report it; an operator has to look at the process.");
+            "Report it; an operator needs to inspect the process.");
 
     /** Numbers per family. */
     static final int RANGE = 100;
@@ -68,9 +68,9 @@ public enum ErrorFamily {
     }
 
     /**
-     * The family a number from the wire belongs to, known code or not.
+     * Returns the family of a number, whether or not this release knows the code.
      *
-     * @return {@link #INTERNAL} for a number outside every range, because nothing can be promised about it
+     * @return {@link #INTERNAL} for a number outside all families, because nothing is known about its effect
      */
     public static ErrorFamily ofNumber(int number) {
         for (ErrorFamily family : values()) {
@@ -91,7 +91,7 @@ public enum ErrorFamily {
         return this == OK ? 0 : firstNumber() + RANGE - 1;
     }
 
-    /** The code of the family that says no more than the family itself. */
+    /** The general code of the family, which has the same name. */
     public ErrorCode generalCode() {
         return ErrorCode.valueOf(name());
     }
@@ -101,17 +101,17 @@ public enum ErrorFamily {
         return decision;
     }
 
-    /** Whether an attempt answered so may have changed data, unless a code says otherwise. */
+    /** Whether a failed attempt may have changed data. A code can override this. */
     public Effect effect() {
         return effect;
     }
 
-    /** Exit code of a command that ends so, unless a code says otherwise. */
+    /** The exit code of a command that fails with this family. A code can override it. */
     public ExitCode exitCode() {
         return exitCode;
     }
 
-    /** gRPC status, unless a code says otherwise. */
+    /** The gRPC status. A code can override it. */
     public GrpcStatus grpcStatus() {
         return grpcStatus;
     }

@@ -2,17 +2,17 @@ package io.ringkv.common.error;
 
 /** Exit codes of every RingKV command and process. Stable: scripts depend on them. */
 public enum ExitCode {
-    /** All went well. */
+    /** Success. */
     OK(0),
     /** Failure for which there is no more precise code. */
     FAILURE(1),
     /** The command line or an argument is wrong. */
     USAGE(2),
-    /** What was asked for does not exist. */
+    /** The requested key or object does not exist. */
     NOT_FOUND(3),
     /** A condition of the request does not hold. */
     CONDITION_FAILED(4),
-    /** Not available now; not applied, safe to retry. */
+    /** Temporarily unavailable. The request was not applied and is safe to retry. */
     UNAVAILABLE(5),
     /** The outcome of a write is unknown. */
     OUTCOME_UNKNOWN(6),
@@ -20,19 +20,19 @@ public enum ExitCode {
     FORBIDDEN(7),
     /** A check found something wrong: {@code status}, {@code doctor}, {@code verify}, {@code lab}. */
     UNHEALTHY(8),
-    /** A limit of size, quota or disk. */
+    /** A size, quota or disk limit was exceeded. */
     LIMIT(9),
     /** Refused by a safety check; the message names the flag that overrides it, if there is one. */
     SAFETY(10),
-    /** The plan to apply was made for a state that is gone. */
+    /** The plan was made for a cluster state that has since changed. */
     STALE_PLAN(11),
-    /** A process met a defect of its own ({@code EX_SOFTWARE} of sysexits). */
+    /** An internal error in a process ({@code EX_SOFTWARE} of sysexits). */
     INTERNAL(70),
-    /** A process met an input/output error ({@code EX_IOERR}). */
+    /** An I/O error in a process ({@code EX_IOERR}). */
     IO(74),
-    /** A process was configured wrongly ({@code EX_CONFIG}). */
+    /** A configuration error ({@code EX_CONFIG}). */
     CONFIG(78),
-    /** A server was removed from its cluster: started again with the same data it would only stop again. */
+    /** The process was removed from its cluster. Restarting it with the same data directory would only fail again. */
     REMOVED(79),
     /** Interrupted from the keyboard. */
     INTERRUPTED(130);

@@ -7,10 +7,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A failure with a code, for people and for programs.
+ * A failure with an {@link ErrorCode} and a human-readable message.
  *
- * <p>The message reads {@code CODE: sentence. cause. what to do next.}: the sentence names the limit and the value, the
- * cause is left out if there is none, and the last part is the code's advice unless a better one is known.
+ * <p>The message has the form {@code CODE: sentence. cause. what to do next.} The sentence names the limit and the
+ * offending value, the cause is omitted if there is none, and the last part defaults to the code's advice.
  */
 public class RingKvException extends RuntimeException {
 
@@ -47,17 +47,17 @@ public class RingKvException extends RuntimeException {
         this.details = Collections.unmodifiableMap(new TreeMap<>(builder.details));
     }
 
-    /** Starts a failure that has more to say than a sentence. */
+    /** Returns a builder for an exception with a reason, custom advice or details. */
     public static Builder builder(ErrorCode code) {
         return new Builder(code, code.number());
     }
 
     /**
-     * A failure as another process reported it.
+     * Recreates a failure that another process reported.
      *
-     * @param number number from the wire; one that is younger than this release acts as its family, and 0, which is no
-     *     error, as an internal one
-     * @param message complete message of the sender, taken over as it is; may be empty
+     * @param number the code's number. An unknown number maps to the general code of its family, and 0, which is not an
+     *     error, to INTERNAL
+     * @param message the sender's complete message, used unchanged; may be empty
      */
     public static RingKvException fromWire(int number, String message, long retryAfterMillis) {
         ErrorCode code = number == ErrorCode.OK.number() ? ErrorCode.INTERNAL : ErrorCode.ofWire(number);
@@ -71,8 +71,8 @@ public class RingKvException extends RuntimeException {
     }
 
     /**
-     * The same failure, made on the calling thread, with this one as its cause. For a thread that waited for an answer: the stack
-     * trace then shows where it asked.
+     * Returns a copy with the calling thread's stack trace and this exception as its cause, so that a blocked caller
+     * can see which call failed.
      */
     public RingKvException onThisThread() {
         Builder copy =
@@ -82,32 +82,34 @@ public class RingKvException extends RuntimeException {
         return copy.build();
     }
 
-    /** What kind of failure it is. */
+    /** Returns the error code. */
     public ErrorCode code() {
         return code;
     }
 
-    /** The decision it asks of the caller. */
+    /** Returns the code's family, which tells the caller how to react. */
     public ErrorFamily family() {
         return code.family();
     }
 
-    /** Number of the code: differs from that of {@link #code()} only if the sender knows more codes than this release. */
+    /**
+     * Returns the number as received. It differs from that of {@link #code()} only if this release does not know it.
+     */
     public int number() {
         return number;
     }
 
-    /** How long to wait before trying again; 0 if nothing was said. */
+    /** Returns how long to wait before retrying; 0 if the sender did not say. */
     public long retryAfterMillis() {
         return retryAfterMillis;
     }
 
-    /** Facts for programs, by name, in the order of names. Empty after Java serialization. */
+    /** Returns machine-readable details, sorted by name. Empty after Java serialization. */
     public Map<String, String> details() {
         return details == null ? Map.of() : details;
     }
 
-    /** Collects what a failure has to say. Used by one thread. */
+    /** Builds an exception. Not thread-safe. */
     public static final class Builder {
 
         private final ErrorCode code;
@@ -136,7 +138,7 @@ public class RingKvException extends RuntimeException {
             return this;
         }
 
-        /** Why it happened, for people. Default: nothing. */
+        /** Sets a human-readable reason. Default: none. */
         public Builder reason(String text) {
             this.reason = Objects.requireNonNull(text, "text");
             return this;
@@ -160,13 +162,13 @@ public class RingKvException extends RuntimeException {
             return this;
         }
 
-        /** Adds a fact for programs. */
+        /** Adds a machine-readable detail. */
         public Builder detail(String name, Object value) {
             details.put(name, value.toString());
             return this;
         }
 
-        /** The failure, ready to be thrown. */
+        /** Builds the exception. */
         public RingKvException build() {
             return new RingKvException(this);
         }

@@ -1,8 +1,7 @@
 /**
- * Errors as decisions of the caller: codes with stable numbers, their families, and the exception that carries them.
+ * Error codes with stable numbers, the families that tell callers how to react, and the exception that carries them.
  *
- * <p>The table of all codes is in {@code docs/errors.md}; a test keeps it equal to {@link
- * io.ringkv.common.error.ErrorCode}.
+ * <p>{@code docs/errors.md} lists all codes; a test keeps it in sync with {@link io.ringkv.common.error.ErrorCode}.
  */
 @NullMarked
 package io.ringkv.common.error;

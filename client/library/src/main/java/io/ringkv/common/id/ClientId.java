@@ -1,9 +1,9 @@
 package io.ringkv.common.id;
 
 /**
- * Identity of one client instance for exactly-once writes: 128 random bits, new for each instance.
+ * The id of one client instance for exactly-once writes: 128 random bits, new for each instance.
  *
- * <p>Ordered as unsigned, which is also the order of the printed form: 32 hexadecimal digits.
+ * <p>Ordered as unsigned, which is also the order of the text form: 32 hexadecimal digits.
  *
  * @param high upper 64 bits
  * @param low lower 64 bits; not both may be zero
@@ -18,7 +18,7 @@ public record ClientId(long high, long low) implements Comparable<ClientId> {
     }
 
     /**
-     * Reads the printed form.
+     * Parses the text form.
      *
      * @throws IllegalArgumentException if the text is not 32 hexadecimal digits or is zero
      */

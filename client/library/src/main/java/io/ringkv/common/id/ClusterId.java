@@ -4,10 +4,10 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Identity of a cluster, minted once by its bootstrap. Checked on every stream in both directions, so that processes of two
+ * The id of a cluster, generated once at bootstrap. Both sides check it on every stream, so that processes of different
  * clusters never talk to each other by mistake.
  *
- * <p>Ordered as its printed form.
+ * <p>Ordered as its text form.
  *
  * @param value any UUID but the nil one
  */
@@ -20,7 +20,7 @@ public record ClusterId(UUID value) implements Comparable<ClusterId> {
     }
 
     /**
-     * Reads the printed form.
+     * Parses the text form.
      *
      * @throws IllegalArgumentException if the text is not a UUID in canonical form or is the nil one
      */

@@ -4,10 +4,10 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Identity of a Raft group: one per shard <em>incarnation</em>, so that a shard that was restored never meets the log of its
- * former life.
+ * The id of a Raft group. Each shard <em>incarnation</em> has its own, so that a restored shard never sees the log of
+ * an earlier incarnation.
  *
- * <p>Ordered as its printed form.
+ * <p>Ordered as its text form.
  *
  * @param value any UUID but the nil one
  */
@@ -20,7 +20,7 @@ public record GroupId(UUID value) implements Comparable<GroupId> {
     }
 
     /**
-     * Reads the printed form.
+     * Parses the text form.
      *
      * @throws IllegalArgumentException if the text is not a UUID in canonical form or is the nil one
      */

@@ -2,7 +2,7 @@ package io.ringkv.common.id;
 
 import java.util.HexFormat;
 
-/** Fixed-width hexadecimal text of identities. */
+/** Formats and parses ids as fixed-width hexadecimal text. */
 final class HexText {
 
     static final int DIGITS_PER_LONG = 16;

@@ -1,9 +1,9 @@
 package io.ringkv.common.id;
 
 /**
- * Identity of one shard manager process, chosen at random when its data directory is made.
+ * The id of one shard manager process, chosen at random when its data directory is created.
  *
- * <p>Ordered as unsigned, which is also the order of the printed form: 16 hexadecimal digits.
+ * <p>Ordered as unsigned, which is also the order of the text form: 16 hexadecimal digits.
  *
  * @param value any 64 bits but zero
  */
@@ -17,7 +17,7 @@ public record ManagerId(long value) implements Comparable<ManagerId> {
     }
 
     /**
-     * Reads the printed form.
+     * Parses the text form.
      *
      * @throws IllegalArgumentException if the text is not 16 hexadecimal digits or is zero
      */

@@ -1,10 +1,10 @@
 package io.ringkv.common.id;
 
 /**
- * Identity of one KV server: its data directory, not its address. Chosen at random when the directory is made, and lost
- * with it: a server that lost its disk comes back as another server.
+ * The id of a KV server. It identifies the data directory, not the address, and is chosen at random when the directory
+ * is created. A server that loses its disk therefore comes back as a new server.
  *
- * <p>Ordered as unsigned, which is also the order of the printed form: 16 hexadecimal digits.
+ * <p>Ordered as unsigned, which is also the order of the text form: 16 hexadecimal digits.
  *
  * @param value any 64 bits but zero
  */
@@ -18,7 +18,7 @@ public record ServerId(long value) implements Comparable<ServerId> {
     }
 
     /**
-     * Reads the printed form.
+     * Parses the text form.
      *
      * @throws IllegalArgumentException if the text is not 16 hexadecimal digits or is zero
      */

@@ -1,7 +1,7 @@
 package io.ringkv.common.id;
 
 /**
- * Number of a shard, unique in its cluster for ever: a shard that was merged away leaves its number unused.
+ * The number of a shard. It is never reused within a cluster, even after the shard is merged into another.
  *
  * @param value 1 or more
  */
@@ -15,7 +15,7 @@ public record ShardId(int value) implements Comparable<ShardId> {
     }
 
     /**
-     * Reads the printed form, a decimal number.
+     * Parses the text form, a decimal number.
      *
      * @throws IllegalArgumentException if the text is not a decimal number from 1 to 2147483647
      */

@@ -1,8 +1,7 @@
 /**
- * Identities: of clusters, servers, managers, shards, Raft groups and clients.
+ * The ids of clusters, servers, managers, shards, Raft groups and clients.
  *
- * <p>Plain values without behaviour; none of them is ever reused. Zero is never an identity: it is what an absent field
- * of a message looks like, and is refused here so that it cannot be taken for one.
+ * <p>They are plain values and are never reused. Zero is rejected, because it is the value of an absent protobuf field.
  */
 @NullMarked
 package io.ringkv.common.id;

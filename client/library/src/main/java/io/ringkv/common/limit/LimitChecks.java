@@ -4,23 +4,14 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 
 /**
- * Checks against {@link Limits}. The client makes them before it sends, so that its caller learns at once; the server
- * makes them again, because it cannot trust every client.
+ * Validates arguments against {@link Limits}. The client checks before sending, so that its caller gets the error
+ * immediately; the server checks again, because it cannot trust clients.
  *
- * <p>Every refusal names the value and the limit.
+ * <p>Every error names the value and the limit.
  */
 public final class LimitChecks {
 
     private LimitChecks() {}
-
-    /**
-     * Checks a key.
-     *
-     * @throws RingKvException {@code KEY_EMPTY} or {@code KEY_TOO_LARGE}
-     */
-    public static void checkKey(byte[] key) {
-        checkKeyLength(key.length);
-    }
 
     /**
      * Checks the length of a key in bytes.
@@ -29,20 +20,12 @@ public final class LimitChecks {
      */
     public static void checkKeyLength(int bytes) {
         if (bytes < Limits.MIN_KEY_BYTES) {
-            throw new RingKvException(ErrorCode.KEY_EMPTY, "The key has 0 bytes; the least is " + Limits.MIN_KEY_BYTES);
+            throw new RingKvException(
+                    ErrorCode.KEY_EMPTY, "The key has 0 bytes; the minimum is " + Limits.MIN_KEY_BYTES);
         }
         if (bytes > Limits.MAX_KEY_BYTES) {
             throw tooLarge(ErrorCode.KEY_TOO_LARGE, "The key has", bytes, Limits.MAX_KEY_BYTES);
         }
-    }
-
-    /**
-     * Checks a value.
-     *
-     * @throws RingKvException {@code VALUE_TOO_LARGE}
-     */
-    public static void checkValue(byte[] value) {
-        checkValueLength(value.length);
     }
 
     /**
@@ -65,7 +48,7 @@ public final class LimitChecks {
      */
     public static void checkBatch(int operations, long bytes) {
         if (operations < 1) {
-            throw new RingKvException(ErrorCode.BATCH_EMPTY, "The batch has 0 operations; the least is 1");
+            throw new RingKvException(ErrorCode.BATCH_EMPTY, "The batch has 0 operations; the minimum is 1");
         }
         if (operations > Limits.MAX_BATCH_KEYS) {
             throw new RingKvException(
@@ -74,12 +57,12 @@ public final class LimitChecks {
         }
         if (bytes > Limits.MAX_BATCH_BYTES) {
             throw tooLarge(
-                    ErrorCode.BATCH_TOO_LARGE, "Keys and values of the batch have", bytes, Limits.MAX_BATCH_BYTES);
+                    ErrorCode.BATCH_TOO_LARGE, "The keys and values of the batch have", bytes, Limits.MAX_BATCH_BYTES);
         }
     }
 
     /**
-     * Checks the number of keys of one read of several keys.
+     * Checks the number of keys in a multi-get.
      *
      * @throws RingKvException {@code INVALID_ARGUMENT}
      */
@@ -87,7 +70,7 @@ public final class LimitChecks {
         if (keys < 1 || keys > Limits.MAX_GET_KEYS) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The read names " + keys + " keys; allowed are 1 to " + Limits.MAX_GET_KEYS + " per shard");
+                    "The multi-get has " + keys + " keys; it must have 1 to " + Limits.MAX_GET_KEYS + " per shard");
         }
     }
 
@@ -100,12 +83,12 @@ public final class LimitChecks {
         if (entries < 1 || entries > Limits.MAX_SCAN_PAGE_ENTRIES) {
             throw new RingKvException(
                     ErrorCode.SCAN_LIMIT_INVALID,
-                    "The page limit is " + entries + "; allowed are 1 to " + Limits.MAX_SCAN_PAGE_ENTRIES);
+                    "The page size is " + entries + "; it must be 1 to " + Limits.MAX_SCAN_PAGE_ENTRIES);
         }
     }
 
     /**
-     * Checks the time limit of a request.
+     * Checks the timeout of a request.
      *
      * @throws RingKvException {@code TIMEOUT_INVALID}
      */
@@ -113,8 +96,7 @@ public final class LimitChecks {
         if (millis < 1 || millis > Limits.MAX_REQUEST_TIMEOUT_MILLIS) {
             throw new RingKvException(
                     ErrorCode.TIMEOUT_INVALID,
-                    "The time limit is " + millis + " ms; allowed are 1 to " + Limits.MAX_REQUEST_TIMEOUT_MILLIS
-                            + " ms");
+                    "The timeout is " + millis + " ms; it must be 1 to " + Limits.MAX_REQUEST_TIMEOUT_MILLIS + " ms");
         }
     }
 
@@ -130,17 +112,6 @@ public final class LimitChecks {
     }
 
     /**
-     * Checks the size of a message.
-     *
-     * @throws RingKvException {@code FRAME_TOO_LARGE}
-     */
-    public static void checkFrameBytes(long bytes) {
-        if (bytes > Limits.MAX_FRAME_BYTES) {
-            throw tooLarge(ErrorCode.FRAME_TOO_LARGE, "The message has", bytes, Limits.MAX_FRAME_BYTES);
-        }
-    }
-
-    /**
      * Checks a label of a server or manager: 1 to 63 letters, digits, dots, dashes and underscores.
      *
      * @throws RingKvException {@code INVALID_ARGUMENT}
@@ -152,7 +123,7 @@ public final class LimitChecks {
         if (!valid) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The label is \"" + label + "\"; allowed are 1 to " + Limits.MAX_LABEL_CHARACTERS
+                    "The label is \"" + label + "\"; it must consist of 1 to " + Limits.MAX_LABEL_CHARACTERS
                             + " letters, digits, dots, dashes and underscores");
         }
     }

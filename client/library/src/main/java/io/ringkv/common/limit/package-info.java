@@ -1,4 +1,4 @@
-/** The hard limits of the protocol and their checks, the same on both sides of every connection. */
+/** The hard limits of the protocol, and the checks that both clients and servers apply. */
 @NullMarked
 package io.ringkv.common.limit;
 

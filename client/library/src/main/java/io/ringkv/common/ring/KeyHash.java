@@ -5,7 +5,7 @@ import java.util.Objects;
 /**
  * Maps a key to its token: XXH64 with seed 0 of the key's bytes, or of its hash tag if it has one.
  *
- * <p>The hash tag is what stands between the first <code>{</code> and the next <code>}</code>, if that is not empty (the
+ * <p>The hash tag is the text between the first <code>{</code> and the next <code>}</code>, if that is not empty (the
  * rule of Redis Cluster). Keys with equal tags share a token and therefore always a shard, which is what a batch over
  * several keys needs. A key with a single hot tag cannot be spread: choose tags with many values.
  *

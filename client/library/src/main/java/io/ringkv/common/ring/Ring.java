@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The circle of tokens cut into arcs, one per shard.
+ * The token ring, divided into one arc per shard.
  *
- * <p>Only the ends of the arcs are kept: an arc begins where the previous one ends, and the first begins where the last
- * ends. So every token belongs to exactly one shard by construction; a ring with a gap or an overlap cannot be written
- * down. Immutable, and safe for any thread. The number of shards is not constant: {@link #split} gives a new ring.
+ * <p>Only the end of each arc is stored: an arc starts where the previous one ends, and the first starts where the last
+ * ends. Every token therefore belongs to exactly one shard, and gaps or overlaps cannot be represented. Immutable and
+ * thread-safe. The number of shards is not fixed: {@link #split} returns a new ring.
  */
 public final class Ring {
 
@@ -135,7 +135,7 @@ public final class Ring {
     }
 
     /**
-     * The ring in which one arc is cut in two.
+     * Returns a ring in which one arc is split in two.
      *
      * @param shard owner of the arc to cut
      * @param at last token of the lower part: inside the arc, but not its end

@@ -5,7 +5,7 @@ import java.util.HexFormat;
 /**
  * A position on the ring: an unsigned 64-bit number. The successor of the greatest token is the smallest one.
  *
- * <p>Ordered as unsigned, which is also the order of the printed form: 16 hexadecimal digits.
+ * <p>Ordered as unsigned, which is also the order of the text form: 16 hexadecimal digits.
  *
  * @param bits the unsigned value
  */
@@ -20,7 +20,7 @@ public record Token(long bits) implements Comparable<Token> {
     private static final int DIGITS = 16;
 
     /**
-     * Reads the printed form.
+     * Parses the text form.
      *
      * @throws IllegalArgumentException if the text is not 16 hexadecimal digits
      */

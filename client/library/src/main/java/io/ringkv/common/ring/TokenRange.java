@@ -28,7 +28,7 @@ public record TokenRange(Token startExclusive, Token endInclusive) {
     }
 
     /**
-     * Reads the printed form, such as {@code (ffffffffffffffff, 7fffffffffffffff]}.
+     * Parses the text form, such as {@code (ffffffffffffffff, 7fffffffffffffff]}.
      *
      * @throws IllegalArgumentException if the text has another form
      */

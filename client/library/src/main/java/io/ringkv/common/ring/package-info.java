@@ -1,8 +1,7 @@
 /**
- * Where a key lives on the ring: hash, token, token range, and the ring itself.
+ * Maps keys to shards: the key hash, tokens, token ranges and the ring.
  *
- * <p>Pure values and functions. The hash and the meaning of a range are part of the stored format of every cluster: they
- * never change.
+ * <p>Pure values and functions. The hash and the meaning of a range are part of the stored format and never change.
  */
 @NullMarked
 package io.ringkv.common.ring;

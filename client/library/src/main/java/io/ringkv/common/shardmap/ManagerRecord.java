@@ -4,13 +4,13 @@ import io.ringkv.common.id.ManagerId;
 import java.util.Objects;
 
 /**
- * A member of the shard manager as others reach it. Addresses are {@code host:port} as advertised.
+ * The id and the advertised addresses ({@code host:port}) of a shard manager process.
  *
- * @param id its identity
- * @param label its name for people
- * @param clientAddress door of clients and operators
- * @param peerAddress door of KV servers
- * @param raftAddress where Ratis listens
+ * @param id the manager's id
+ * @param label its human-readable name
+ * @param clientAddress the address for clients and operators
+ * @param peerAddress the address for KV servers
+ * @param raftAddress the address on which Ratis listens
  */
 public record ManagerRecord(ManagerId id, String label, String clientAddress, String peerAddress, String raftAddress) {
 

@@ -6,8 +6,8 @@ import java.util.Objects;
 /**
  * One replica of a shard.
  *
- * @param server where it is
- * @param role what it counts for
+ * @param server the server that holds it
+ * @param role whether it is a voter
  */
 public record ReplicaRecord(ServerId server, ReplicaRole role) {
 

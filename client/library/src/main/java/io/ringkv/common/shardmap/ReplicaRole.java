@@ -1,9 +1,9 @@
 package io.ringkv.common.shardmap;
 
-/** What a replica counts for in its shard. */
+/** The role of a replica in its shard. */
 public enum ReplicaRole {
-    /** Counts for the majority, and may lead. */
+    /** Counts towards the majority and can become the leader. */
     VOTER,
-    /** Is being filled with data and does not count yet. */
+    /** Is catching up and does not vote yet. */
     TARGET
 }

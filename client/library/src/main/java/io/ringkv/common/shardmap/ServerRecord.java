@@ -4,16 +4,16 @@ import io.ringkv.common.id.ServerId;
 import java.util.Objects;
 
 /**
- * A KV server as others reach it. Addresses are {@code host:port} as advertised.
+ * The id, advertised addresses ({@code host:port}) and state of a KV server.
  *
- * @param id its identity
- * @param label its name for people, unique among servers that are not REMOVED
- * @param clientAddress door of clients
- * @param peerAddress door of other RingKV processes
- * @param raftAddress where Ratis listens
- * @param httpAddress where HTTP is served; empty if it is not
- * @param zone failure domain; empty if none was given
- * @param state what the shard manager thinks of it
+ * @param id the server's id
+ * @param label its human-readable name, unique among servers that are not REMOVED
+ * @param clientAddress the address for clients
+ * @param peerAddress the address for other RingKV processes
+ * @param raftAddress the address on which Ratis listens
+ * @param httpAddress the HTTP address; empty if there is none
+ * @param zone the failure domain; empty if none was configured
+ * @param state the state assigned by the shard manager
  */
 public record ServerRecord(
         ServerId id,
@@ -37,7 +37,7 @@ public record ServerRecord(
         Objects.requireNonNull(state, "state");
     }
 
-    /** The same server in another state. */
+    /** Returns a copy with the given state. */
     public ServerRecord withState(ServerState newState) {
         return new ServerRecord(id, label, clientAddress, peerAddress, raftAddress, httpAddress, zone, newState);
     }

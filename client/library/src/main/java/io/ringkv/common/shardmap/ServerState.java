@@ -1,17 +1,17 @@
 package io.ringkv.common.shardmap;
 
-/** What the shard manager thinks of a server. */
+/** The state of a server, as assigned by the shard manager. */
 public enum ServerState {
-    /** Registered; holds nothing yet. */
+    /** Registered, but holds no replicas yet. */
     JOINING,
-    /** Heard regularly, and takes part. */
+    /** Sends heartbeats and serves normally. */
     ACTIVE,
-    /** Not heard for a short while; nothing is done about it yet. */
+    /** Has missed heartbeats for a short time. Its replicas are not replaced yet. */
     SUSPECT,
-    /** Not heard for long; its replicas are replaced elsewhere. */
+    /** Has missed heartbeats for a long time. Its replicas are replaced on other servers. */
     DOWN,
-    /** Being emptied on request. */
+    /** Its replicas are being moved away at an operator's request. */
     DRAINING,
-    /** No longer part of the cluster, for ever. */
+    /** Permanently removed from the cluster. */
     REMOVED
 }

@@ -10,12 +10,12 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the record whose range holds a token.
+ * Finds the shard record whose range contains a token.
  *
- * <p>A published map covers the circle exactly once. A copy improved record by record may not, for a while: after a split
- * it may know the parent's smaller range and not the child's (a gap), or the child's and the parent's old one (an
- * overlap). Where ranges overlap, the one with the greater range epoch is the truth, since a range epoch grows with
- * every change and a child begins with that of its parent.
+ * <p>A published map covers the ring exactly once, but a copy that is updated record by record temporarily may not.
+ * After a split it may have the parent's new range without the child's (a gap), or the child's with the parent's old
+ * one (an overlap). In an overlap the higher range epoch wins, because the epoch increases with every change and a
+ * child starts from its parent's.
  */
 final class ShardLookup {
 
@@ -33,7 +33,7 @@ final class ShardLookup {
         this.records = records;
         TreeMap<Token, Integer> segments = new TreeMap<>();
         segments.put(Token.MIN, NONE);
-        // Oldest first, each painted over what lies below it.
+        // Insert the oldest records first, so that newer ranges overwrite them.
         Comparator<Integer> oldestFirst = Comparator.comparingLong(
                         (Integer i) -> records.get(i).rangeEpoch())
                 .thenComparing(i -> records.get(i).id(), Comparator.reverseOrder());

@@ -18,10 +18,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ring, placement and addresses at one ring epoch: all that routing needs. Immutable, and safe for any thread.
+ * The ring, replica placement and addresses at one ring epoch: everything needed to route requests. Immutable and
+ * thread-safe.
  *
- * <p>Published maps cover the circle exactly once ({@link #isComplete}), or hold no shard before first placement. Copies
- * that were {@linkplain #merge(ShardRecord) improved} with single records may have gaps until the next map arrives.
+ * <p>A published map covers the ring exactly once ({@link #isComplete}), or has no shards before the initial placement.
+ * A copy that was {@linkplain #merge(ShardRecord) merged} with single records may have gaps until the next map arrives.
  */
 public final class ShardMap {
 
@@ -79,7 +80,7 @@ public final class ShardMap {
         return elements.stream().collect(Collectors.toUnmodifiableMap(id, Function.identity()));
     }
 
-    /** The map of a cluster of which nothing else is known. */
+    /** Returns a map without shards, servers or managers. */
     public static ShardMap empty(ClusterId cluster) {
         return new ShardMap(cluster, 0, 0, List.of(), List.of(), List.of());
     }
@@ -89,7 +90,7 @@ public final class ShardMap {
         return cluster;
     }
 
-    /** Number of the published map this one is, or was made from. */
+    /** The epoch of the published map that this map is, or was derived from. */
     public long ringEpoch() {
         return ringEpoch;
     }
@@ -138,21 +139,21 @@ public final class ShardMap {
         return managersById.get(id);
     }
 
-    /** Whether a server counts as lost, as far as this map tells: DOWN or REMOVED. */
+    /** Whether the server is DOWN or REMOVED in this map. */
     public boolean isLost(ServerId id) {
         ServerRecord server = server(id);
         return server != null && (server.state() == ServerState.DOWN || server.state() == ServerState.REMOVED);
     }
 
     /**
-     * The voters of a shard that count as lost, if so many are that no majority is left: then nothing can be written to the
-     * shard and nothing confirmed, until they are back. Empty while a majority is left. Learned from the manager, so it
-     * may be out of date: where a leader answers, that counts.
+     * Returns the shard's voters that are DOWN or REMOVED if no majority is left, and otherwise an empty list. Without
+     * a majority the shard cannot commit writes or confirm reads. The states come from the manager and may be out of
+     * date, so a reply from a leader takes precedence.
      */
     public List<ServerId> lostMajority(ShardRecord shard) {
         List<ServerId> voters = shard.voters();
         int left = 0;
-        // Asked for each operation of a client: nothing is allocated while all is well.
+        // Called for each client operation, so the list of lost voters is built only when it is needed.
         for (ServerId voter : voters) {
             left += isLost(voter) ? 0 : 1;
         }
@@ -161,13 +162,15 @@ public final class ShardMap {
                 : voters.stream().filter(this::isLost).toList();
     }
 
-    /** That a shard can have no leader, and which servers are down, as a sentence; empty while a majority is left. */
+    /**
+     * Returns a sentence that names the servers whose failure cost the shard its majority; empty if it has a majority.
+     */
     public String lossOfMajority(ShardRecord shard) {
         List<ServerId> lost = lostMajority(shard);
         return lost.isEmpty()
                 ? ""
-                : "Shard " + shard.id() + " can have no leader: of its "
-                        + shard.voters().size() + " replicas " + lost.size() + " are on servers that are down ("
+                : "Shard " + shard.id() + " cannot elect a leader: of its "
+                        + shard.voters().size() + " replicas, " + lost.size() + " are on servers that are down ("
                         + lost.stream().map(this::label).collect(Collectors.joining(", ")) + ")";
     }
 
@@ -207,36 +210,36 @@ public final class ShardMap {
     }
 
     /**
-     * The map after hearing of one record, as a server sends it with a refusal: it is taken in if it is newer than the one
-     * known, or of a shard that is not known.
+     * Merges one shard record, such as one that a server attached to a rejection. The record is used if it is newer
+     * than the known one or its shard is unknown.
      *
-     * @return this map if nothing was learned
+     * @return this map if nothing changed
      */
-    public ShardMap merge(ShardRecord heard) {
-        ShardRecord known = shard(heard.id());
-        ShardRecord merged = known == null ? heard : known.merge(heard);
+    public ShardMap merge(ShardRecord received) {
+        ShardRecord known = shard(received.id());
+        ShardRecord merged = known == null ? received : known.merge(received);
         if (merged.equals(known)) {
             return this;
         }
         List<ShardRecord> records = new ArrayList<>(shards);
-        records.removeIf(record -> record.id().equals(heard.id()));
+        records.removeIf(record -> record.id().equals(received.id()));
         records.add(merged);
         return withShards(records);
     }
 
     /**
-     * The map after hearing of another one. Which shards, servers and managers there are is taken from the one with the
-     * greater ring epoch (this one, if they are equal), and each shard's record from the one where it is newer.
+     * Merges another map. The sets of shards, servers and managers come from the map with the higher ring epoch (this
+     * one if they are equal), and each shard's record from the map in which it is newer.
      *
-     * @throws IllegalArgumentException if the other map is of another cluster
+     * @throws IllegalArgumentException if the other map belongs to another cluster
      */
-    public ShardMap merge(ShardMap heard) {
-        if (!cluster.equals(heard.cluster)) {
-            throw new IllegalArgumentException("cluster: " + heard.cluster + " (expected: " + cluster + ")");
+    public ShardMap merge(ShardMap received) {
+        if (!cluster.equals(received.cluster)) {
+            throw new IllegalArgumentException("cluster: " + received.cluster + " (expected: " + cluster + ")");
         }
-        boolean heardIsNewer = heard.ringEpoch > ringEpoch;
-        ShardMap newer = heardIsNewer ? heard : this;
-        ShardMap older = heardIsNewer ? this : heard;
+        boolean receivedIsNewer = received.ringEpoch > ringEpoch;
+        ShardMap newer = receivedIsNewer ? received : this;
+        ShardMap older = receivedIsNewer ? this : received;
         List<ShardRecord> records = new ArrayList<>();
         for (ShardRecord record : newer.shards) {
             ShardRecord other = older.shard(record.id());

@@ -14,8 +14,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change from one published shard map to a later one, so that a large map need not be sent anew for every small
- * change.
+ * The difference between two published shard maps. It avoids resending a large map after every small change.
  *
  * @param cluster the cluster of both maps
  * @param fromRingEpoch epoch of the map it applies to
@@ -96,8 +95,7 @@ public record ShardMapDiff(
     }
 
     /**
-     * The later map. If the given one was improved with single records meanwhile, those that are newer than the change are
-     * kept.
+     * Returns the later map. Records of the given map that are newer than those in the diff are kept.
      *
      * @throws IllegalArgumentException if the change does not {@linkplain #appliesTo apply} to the map
      */

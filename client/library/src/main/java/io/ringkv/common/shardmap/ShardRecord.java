@@ -9,19 +9,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must be known of one shard to send requests to it.
+ * The routing information of one shard.
  *
- * <p>Records of one shard are ordered by incarnation, then range epoch, then replica epoch ({@link #compareEpoch}). Whoever
- * holds copies keeps the greatest; so copies agree in the end, whatever the order in which news arrive.
+ * <p>Records of a shard are ordered by incarnation, then range epoch, then replica epoch ({@link #compareEpoch}). Every
+ * receiver keeps the greatest, so all copies converge regardless of the order of updates.
  *
- * @param id number of the shard
+ * @param id the number of the shard
  * @param group the Raft group of this incarnation
- * @param incarnation which life of the shard, 1 or more; grows when it is restored or recovered with loss
- * @param range its arc of the ring
- * @param rangeEpoch grows when the range changes: split, merge, restore
- * @param replicaEpoch grows when the replicas change
- * @param replicas the replicas, on distinct servers; the first is the one that should lead. Empty before first placement
- * @param leaderHint last known leader, null if unknown; has no epoch, and may be wrong
+ * @param incarnation starts at 1 and increases when the shard is restored or recovered with data loss
+ * @param range the shard's arc of the ring
+ * @param rangeEpoch increases when the range changes: split, merge, restore
+ * @param replicaEpoch increases when the replicas change
+ * @param replicas the replicas, on distinct servers; the first is the preferred leader. Empty before the initial
+ *     placement
+ * @param leaderHint the last known leader, or null; it has no epoch and may be wrong
  */
 public record ShardRecord(
         ShardId id,
@@ -63,18 +64,18 @@ public record ShardRecord(
     }
 
     /**
-     * What is known after hearing of another record of the same shard: the newer of the two. At equal epochs it is this one,
-     * with the leader the other one names, if any: of two hints the one heard last is the better guess.
+     * Returns the newer of two records of the same shard. If the epochs are equal, returns this record with the other's
+     * leader hint, if it has one, because the hint received last is the better guess.
      */
-    public ShardRecord merge(ShardRecord heard) {
-        int compared = heard.compareEpoch(this);
+    public ShardRecord merge(ShardRecord received) {
+        int compared = received.compareEpoch(this);
         if (compared != 0) {
-            return compared > 0 ? heard : this;
+            return compared > 0 ? received : this;
         }
-        return heard.leaderHint == null ? this : withLeaderHint(heard.leaderHint);
+        return received.leaderHint == null ? this : withLeaderHint(received.leaderHint);
     }
 
-    /** The same record with another leader hint. */
+    /** Returns a copy with the given leader hint. */
     public ShardRecord withLeaderHint(@Nullable ServerId leader) {
         if (Objects.equals(leaderHint, leader)) {
             return this;

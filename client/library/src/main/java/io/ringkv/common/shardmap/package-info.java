@@ -1,9 +1,9 @@
 /**
- * What a client must know to find a key's server: the shard map, its records, and the changes between two maps.
+ * The shard map, its records and diffs between maps: what a client needs to find the server for a key.
  *
- * <p>Immutable values without clock or IO. The manager publishes maps; servers and clients keep copies, which may be
- * behind, and which they improve record by record with what servers tell them. Nothing here makes a request safe: whether
- * a key belongs to a shard is decided again where the request is applied.
+ * <p>Immutable values without a clock or I/O. The manager publishes maps. Servers and clients keep copies, which may be
+ * out of date and which they update record by record from replies. Safety does not depend on the map: the shard checks
+ * again that it owns a key when it applies the request.
  */
 @NullMarked
 package io.ringkv.common.shardmap;

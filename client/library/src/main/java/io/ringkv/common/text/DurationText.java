@@ -6,8 +6,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Durations as people write them, a whole number and a unit: {@code 200us}, {@code 300ms}, {@code 5s}, {@code 10m}, {@code
- * 1h}, {@code 2d}.
+ * Parses and formats durations as a whole number and a unit: {@code 200us}, {@code 300ms}, {@code 5s}, {@code 10m},
+ * {@code 1h}, {@code 2d}.
  */
 public final class DurationText {
 

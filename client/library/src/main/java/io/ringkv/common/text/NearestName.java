@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import org.jspecify.annotations.Nullable;
 
-/** Guesses which known name was meant by one that is not known. */
+/** Suggests the known name that a misspelled one was probably meant to be. */
 public final class NearestName {
 
     private NearestName() {}

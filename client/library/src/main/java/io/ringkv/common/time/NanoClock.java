@@ -1,13 +1,13 @@
 package io.ringkv.common.time;
 
 /**
- * A clock that only ever goes forward, for durations and deadlines; its zero means nothing and its readings may be
- * negative. Unlike the time of day it cannot be set back by an operator.
+ * A monotonic clock for durations and deadlines. Its origin is arbitrary and its readings may be negative. Unlike the
+ * wall clock, it cannot be set back.
  */
 @FunctionalInterface
 public interface NanoClock {
 
-    /** The present reading, in nanoseconds. Compare readings by their difference only. */
+    /** The current reading, in nanoseconds. Compare readings by their difference only. */
     long nanos();
 
     /** The clock of this machine. */

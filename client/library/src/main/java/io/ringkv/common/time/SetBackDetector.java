@@ -3,8 +3,8 @@ package io.ringkv.common.time;
 import java.util.OptionalLong;
 
 /**
- * Notices that the time of day was set back, by comparing it with a clock that only runs forward. Nothing of RingKV
- * decides by the time of day, but people who read logs do. Pure; used by one thread.
+ * Detects that the wall clock was set back, by comparing it with a monotonic clock. Such a step is worth reporting
+ * because it confuses readers of logs. Does no I/O. Not thread-safe.
  */
 public final class SetBackDetector {
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -14,11 +14,12 @@ public final class SetBackDetector {
     private long nanos;
 
     /**
-     * Starts to compare.
+     * Starts from the given readings.
      *
-     * @param toleranceMillis what is no reason to speak: clocks are kept right in small steps all the time
-     * @param wallMillis time of day now, milliseconds since 1970
-     * @param nanos the other clock now
+     * @param toleranceMillis steps up to this size are ignored, because clock synchronization makes small ones all the
+     *     time
+     * @param wallMillis the wall clock, in milliseconds since 1970
+     * @param nanos the monotonic clock
      */
     public SetBackDetector(long toleranceMillis, long wallMillis, long nanos) {
         this.toleranceMillis = toleranceMillis;
@@ -27,9 +28,9 @@ public final class SetBackDetector {
     }
 
     /**
-     * Looks at both clocks.
+     * Compares the two clocks.
      *
-     * @return by how many milliseconds the time of day was set back since the last look; empty if it was not
+     * @return the milliseconds by which the wall clock was set back since the last call; empty if it was not
      */
     public OptionalLong look(long wallMillisNow, long nanosNow) {
         long expectedMillis = wallMillis + (nanosNow - nanos) / NANOS_PER_MILLI;

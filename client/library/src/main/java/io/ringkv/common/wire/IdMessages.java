@@ -15,10 +15,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identities in messages: cluster, group and client ids as 16 bytes, most significant first; the others as numbers. Empty
- * and 0 mean absent.
+ * Converts ids to and from message fields. Cluster, group and client ids are 16 bytes, big-endian; the others are
+ * numbers. Empty and 0 mean absent.
  *
- * <p>Whatever is not an identity is refused with {@code MALFORMED_FRAME}.
+ * <p>An invalid id is rejected with {@code MALFORMED_FRAME}.
  */
 public final class IdMessages {
 
@@ -106,12 +106,12 @@ public final class IdMessages {
         return new UUID(words.getLong(), words.getLong());
     }
 
-    /** Makes a value from a message; a value that refuses to exist means a malformed message. */
+    /** Builds a value from a message, and reports a failed validation as a malformed message. */
     static <T> T valid(String what, Supplier<T> value) {
         try {
             return value.get();
         } catch (IllegalArgumentException e) {
-            throw new RingKvException(ErrorCode.MALFORMED_FRAME, "The message holds no valid " + what, e);
+            throw new RingKvException(ErrorCode.MALFORMED_FRAME, "The message has an invalid " + what, e);
         }
     }
 }

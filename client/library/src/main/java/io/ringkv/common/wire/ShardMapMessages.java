@@ -17,11 +17,10 @@ import io.ringkv.common.shardmap.ShardMapDiff;
 import io.ringkv.common.shardmap.ShardRecord;
 
 /**
- * The shard map and its parts in messages.
+ * Converts the shard map and its records to and from messages.
  *
- * <p>A message that holds no valid map, record or range is refused with {@code MALFORMED_FRAME}, which names what is wrong.
- * Enum values younger than this release are refused too where guessing would be unsafe, and read as the most careful known
- * one where it is not.
+ * <p>An invalid map, record or range is rejected with {@code MALFORMED_FRAME} and a description of the problem. An enum
+ * value from a newer release is read as the most conservative known value.
  */
 public final class ShardMapMessages {
 
@@ -66,7 +65,7 @@ public final class ShardMapMessages {
     public static ShardRecord fromMessage(io.ringkv.rpc.ShardRecord message) {
         // An absent range would read as a full circle and draw every key to this shard.
         if (!message.hasRange()) {
-            throw new RingKvException(ErrorCode.MALFORMED_FRAME, "The message holds a shard record without a range");
+            throw new RingKvException(ErrorCode.MALFORMED_FRAME, "The message has a shard record without a range");
         }
         return IdMessages.valid(
                 "shard record",
@@ -86,7 +85,7 @@ public final class ShardMapMessages {
     private static ReplicaRecord fromMessage(io.ringkv.rpc.Replica message) {
         ReplicaRole role = switch (message.getRole()) {
             case REPLICA_ROLE_VOTER -> ReplicaRole.VOTER;
-            // A role of a later release is not known to count: nothing is sent there that needs a voter.
+            // An unknown role is treated as a non-voter, so requests that need a voter are not sent there.
             case REPLICA_ROLE_TARGET, REPLICA_ROLE_UNSPECIFIED, UNRECOGNIZED -> ReplicaRole.TARGET;
         };
         return new ReplicaRecord(IdMessages.serverId(message.getServerId()), role);

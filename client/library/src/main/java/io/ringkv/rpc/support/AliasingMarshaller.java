@@ -17,12 +17,12 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Marshaller that copies the bytes of a message once: from the transport into one array. The byte fields of the parsed
- * message are slices of that array, so that operations and values travel on without a further copy.
+ * A gRPC marshaller that copies a message only once, from the transport into one array. The byte fields of the parsed
+ * message are slices of that array, so operations and values need no further copy.
  *
- * <p>The price: whoever keeps one byte field keeps the whole message in memory. Copy what is to live long.
+ * <p>As a result, a reference to one byte field keeps the whole message in memory. Copy data that is kept for long.
  *
- * <p>Safe for use by any thread.
+ * <p>Thread-safe.
  *
  * @param <T> type of the message
  */

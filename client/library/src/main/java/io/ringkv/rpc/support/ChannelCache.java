@@ -6,10 +6,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * Connections to a few addresses, kept open for the next call. The one that was used longest ago is closed when there are
- * too many. Safe for use by any thread.
- */
+/** An LRU cache of open gRPC channels, by address. Thread-safe. */
 public final class ChannelCache implements AutoCloseable {
 
     private final EventLoops loops;
@@ -28,8 +25,8 @@ public final class ChannelCache implements AutoCloseable {
     }
 
     /**
-     * The connection to an address. One that failed is tried again at once, however often it failed before: whoever asks
-     * knows best when to try.
+     * Returns the channel to an address. A failed channel is replaced immediately, without gRPC's backoff, because the
+     * caller decides when to retry.
      *
      * @throws IllegalStateException if the cache is closed
      */
@@ -39,7 +36,7 @@ public final class ChannelCache implements AutoCloseable {
         }
         ManagedChannel channel = channels.get(address);
         if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            // Until its own next attempt such a connection refuses all calls with the failure of the last one.
+            // Until its backoff ends, such a channel fails all calls with its last error.
             channel.shutdown();
             channel = null;
         }

@@ -8,29 +8,29 @@ import io.ringkv.common.limit.Limits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Opens connections, with the limits that listeners use as well. They are plaintext, and gRPC does not retry, buffer or
- * compress, because the layers above decide that.
+ * Opens gRPC channels with the same limits that the listeners use. Channels are plaintext, and gRPC does not retry,
+ * buffer or compress, because higher layers decide that.
  */
 public final class Channels {
 
-    /** Bytes that may be under way on one stream before the receiver has taken them. */
+    /** The HTTP/2 flow-control window of a stream. */
     public static final int FLOW_CONTROL_WINDOW_BYTES = 1 << 20;
 
     /** Time to establish a connection. */
     public static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
-    /** A connection with calls that is silent for so long is probed. */
+    /** A connection with active calls is pinged after it has been idle for this long. */
     public static final long KEEP_ALIVE_MILLIS = 10_000;
 
-    /** A probed connection that stays silent for so long is closed. */
+    /** A connection is closed if a ping gets no response within this time. */
     public static final long KEEP_ALIVE_TIMEOUT_MILLIS = 5_000;
 
     private Channels() {}
 
     /**
-     * A connection that is established with its first call. Callbacks run on the loop.
+     * Creates a channel that connects on its first call. Callbacks run on the event loop.
      *
-     * @param loops where the connection lives: a whole group, or one loop if several connections shall share a thread
+     * @param where the loops that run the channel: a whole group, or one loop if several channels must share a thread
      */
     public static ManagedChannel open(HostPort address, EventLoops loops, EventLoopGroup where) {
         return NettyChannelBuilder.forAddress(address.host(), address.port())

@@ -12,11 +12,11 @@ import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The event loops of one process: every connection, incoming or outgoing, lives on one of them, and callbacks run on
- * them directly. Few threads on purpose, one by default: what arrives together is then handled together, and answers
- * leave together.
+ * The Netty event loops of a process. Every incoming and outgoing connection is assigned to one of them, and callbacks
+ * run directly on it. There are deliberately few threads, one by default, so that requests that arrive together are
+ * processed and answered in batches.
  *
- * <p>Nothing that runs on a loop may block. Safe for use by any thread.
+ * <p>Code that runs on a loop must not block. Thread-safe.
  */
 public final class EventLoops implements AutoCloseable {
 
@@ -41,9 +41,9 @@ public final class EventLoops implements AutoCloseable {
     }
 
     /**
-     * The same with another way to make outgoing connections.
+     * Starts loops that use a custom factory for outgoing connections.
      *
-     * @param connections makes a connection that is not established yet
+     * @param connections creates an unconnected channel
      */
     public static EventLoops start(int threads, String name, ChannelFactory<NioSocketChannel> connections) {
         if (threads < 1) {
@@ -54,17 +54,17 @@ public final class EventLoops implements AutoCloseable {
                 new MultiThreadIoEventLoopGroup(threads, threadFactory, NioIoHandler.newFactory()), connections);
     }
 
-    /** Loops that somebody else has made, for channels of {@link NioSocketChannel}; they end with this. */
+    /** Wraps an existing group that supports {@link NioSocketChannel}. Closing the result shuts the group down. */
     public static EventLoops of(EventLoopGroup group) {
         return new EventLoops(group, NioSocketChannel::new);
     }
 
-    /** All loops, for a server or for channels that may live on any of them. */
+    /** Returns all loops, for a server or for channels that may use any of them. */
     public EventLoopGroup group() {
         return group;
     }
 
-    /** The loop of the group that runs this code; any if none does. */
+    /** Returns the loop that runs the current thread, or any loop of the group if none does. */
     public static EventExecutor running(EventLoopGroup loops) {
         for (EventExecutor each : loops) {
             if (each.inEventLoop()) {
@@ -84,12 +84,15 @@ public final class EventLoops implements AutoCloseable {
         return connections;
     }
 
-    /** Ends the threads without waiting for them: allowed on a loop's own thread. */
+    /** Shuts the threads down without waiting. May be called on an event loop. */
     public void closeLater() {
         Future<?> ignored = group.shutdownGracefully(0, CLOSE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Ends the threads and waits for them, 2 s at most. Close channels and servers first. Not on a loop's own thread. */
+    /**
+     * Shuts the threads down and waits at most 2 s. Close channels and servers first. Must not be called on an event
+     * loop.
+     */
     @Override
     public void close() {
         closeLater();

@@ -16,11 +16,11 @@ import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Errors of whole calls on the wire: a gRPC status for generic tools, and beside it, in the trailers, a {@link Failure}
- * with the exact code.
+ * Converts exceptions to and from failed gRPC calls. A failed call carries a gRPC status for generic tools and, in its
+ * trailers, a {@link Failure} with the exact code.
  *
- * <p>What a status without a Failure means was decided below RingKV (by gRPC, or by something between). Whether the
- * request took effect is then unknown, unless the caller knows that it can have none.
+ * <p>A status without a Failure comes from gRPC or an intermediary. It is then unknown whether the request took effect,
+ * unless the caller knows that it cannot have any.
  */
 public final class FailureStatus {
 
@@ -57,7 +57,7 @@ public final class FailureStatus {
         return RingKvException.fromWire(failure.getCode(), failure.getMessage(), failure.getRetryAfterMillis());
     }
 
-    /** What the failure of a call means: the sender's own words if there are any, else the meaning of the status. */
+    /** Converts the failure of a call, using the sender's code and message if current and the gRPC status otherwise. */
     public static RingKvException toException(Throwable failure) {
         if (failure instanceof RingKvException exception) {
             return exception;
@@ -72,28 +72,28 @@ public final class FailureStatus {
         if (cause != null && (failure instanceof CompletionException || failure instanceof ExecutionException)) {
             return toException(cause);
         }
-        return new RingKvException(ErrorCode.INTERNAL, "An unexpected error ended the call", failure);
+        return new RingKvException(ErrorCode.INTERNAL, "The call failed with an unexpected error", failure);
     }
 
     /**
-     * What the failure of a call means that asks for a change: OUTCOME_UNKNOWN if the call broke off after the request may
-     * have arrived, else what {@link #toException} says.
+     * Converts the failure of a call that changes state: OUTCOME_UNKNOWN if the call was interrupted after the request
+     * may have arrived, otherwise the same as {@link #toException}.
      */
     public static RingKvException ofChange(Throwable failure) {
         Throwable cause = failure;
         while (cause instanceof CompletionException && cause.getCause() != null) {
             cause = cause.getCause();
         }
-        if (!(cause instanceof StatusRuntimeException call) || !isBrokenOff(call)) {
+        if (!(cause instanceof StatusRuntimeException call) || !isInterrupted(call)) {
             return toException(failure);
         }
         return RingKvException.builder(ErrorCode.OUTCOME_UNKNOWN)
-                .sentence("The call broke off")
+                .sentence("The call was interrupted")
                 .reason(reasonOf(call.getStatus()))
                 .build();
     }
 
-    private static boolean isBrokenOff(StatusRuntimeException call) {
+    private static boolean isInterrupted(StatusRuntimeException call) {
         Metadata trailers = call.getTrailers();
         if (trailers != null && trailers.containsKey(FAILURE)) {
             return false;
@@ -106,7 +106,7 @@ public final class FailureStatus {
         return !isUnsent && (status == Status.Code.UNAVAILABLE || status == Status.Code.CANCELLED);
     }
 
-    /** What the end of a call means, given as status and trailers. */
+    /** Converts the status and trailers of a failed call. */
     public static RingKvException fromStatus(Status status, @Nullable Metadata trailers) {
         Failure failure = trailers == null ? null : trailers.get(FAILURE);
         if (failure != null) {
@@ -122,7 +122,7 @@ public final class FailureStatus {
         return builder.build();
     }
 
-    /** What is at the bottom of it, such as a refused connection; the descriptions above it say less. */
+    /** Returns the root cause, such as a refused connection, which says more than the exceptions that wrap it. */
     private static @Nullable Throwable rootOf(Status status) {
         Throwable root = status.getCause();
         while (root != null && root.getCause() != null && root.getCause() != root) {

@@ -12,10 +12,10 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Where a process listens, as people write it: {@code localhost:7400}, {@code 10.0.0.1:7400}, {@code [::1]:7400}.
+ * A network address, written as {@code localhost:7400}, {@code 10.0.0.1:7400} or {@code [::1]:7400}.
  *
- * @param host name or address; an IPv6 address without brackets
- * @param port 0 to 65535; 0 only where a port is to be chosen, never to connect to
+ * @param host a host name or IP address; an IPv6 address has no brackets
+ * @param port 0 to 65535; 0 lets a listener choose a free port and cannot be connected to
  */
 public record HostPort(String host, int port) {
 
@@ -34,7 +34,7 @@ public record HostPort(String host, int port) {
             throw new IllegalArgumentException("port: " + port + " (expected: 0 to " + MAX_PORT + ")");
         }
         try {
-            // gRPC makes one of it, and fails where it is used if that is not possible, as with 10.0.0.300.
+            // gRPC builds this URI when it connects. Reject hosts such as 10.0.0.300 now, not at that point.
             URI unused = new URI(null, null, host, port, null, null, null);
         } catch (URISyntaxException e) {
             throw new IllegalArgumentException("host: \"" + host + "\" (expected: a name or an address)", e);
@@ -42,7 +42,7 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Reads the written form.
+     * Parses the text form.
      *
      * @throws RingKvException {@code ADDRESS_INVALID}
      */

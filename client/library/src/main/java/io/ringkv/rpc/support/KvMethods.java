@@ -11,8 +11,8 @@ import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.ServerFrame;
 
 /**
- * The methods of the service Kv with {@link AliasingMarshaller}: on the wire the same as the generated ones, without
- * their copies.
+ * The method descriptors of the Kv service with {@link AliasingMarshaller}. They are wire-compatible with the generated
+ * ones but avoid their copies.
  */
 public final class KvMethods {
 
@@ -34,7 +34,7 @@ public final class KvMethods {
         return EXECUTE;
     }
 
-    /** What a server adds to offer the service. */
+    /** Returns the service definition to register with a gRPC server. */
     public static ServerServiceDefinition bind(KvGrpc.AsyncService service) {
         return ServerServiceDefinition.builder(KvGrpc.SERVICE_NAME)
                 .addMethod(STREAM, ServerCalls.asyncBidiStreamingCall(service::stream))

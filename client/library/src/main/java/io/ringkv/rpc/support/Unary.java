@@ -6,7 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Calls with one request and one reply, on either side, as futures. */
+/** Adapts unary gRPC calls to futures, on both the client and the server side. */
 public final class Unary {
 
     private Unary() {}

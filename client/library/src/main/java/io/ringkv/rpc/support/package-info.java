@@ -1,6 +1,6 @@
 /**
- * What clients and servers share to speak gRPC: event loops, channels and servers with one set of limits, a marshaller
- * that does not copy, errors on the wire, and the publication of the shard map.
+ * gRPC support shared by clients and servers: event loops, channels, addresses, a marshaller that avoids copies, and
+ * the wire form of errors.
  *
  * <p>The generated messages and stubs are in {@code io.ringkv.rpc}.
  */

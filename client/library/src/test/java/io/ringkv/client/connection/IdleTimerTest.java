@@ -7,17 +7,17 @@ import org.junit.jupiter.api.Test;
 final class IdleTimerTest {
 
     @Test
-    void countsTheTimeSinceSomethingWasHeard() {
+    void countsTheTimeSinceTheLastActivity() {
         IdleTimer silence = new IdleTimer(100, 0);
 
         assertThat(silence.count(100)).isEqualTo(100);
         assertThat(silence.count(250)).isEqualTo(250);
-        silence.heard();
+        silence.reset();
         assertThat(silence.count(300)).isEqualTo(50);
     }
 
     @Test
-    void doesNotTakeItsOwnSleepForSilence() {
+    void doesNotCountItsOwnPauseAsIdleTime() {
         IdleTimer silence = new IdleTimer(100, 0);
 
         assertThat(silence.count(10_000)).isEqualTo(200);

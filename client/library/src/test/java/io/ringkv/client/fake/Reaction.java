@@ -5,13 +5,13 @@ import io.ringkv.rpc.Request;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a fake server does with a request.
+ * How a fake server handles a request.
  *
  * @param apply whether the shard executes it
- * @param answer whether it is answered
- * @param breakStream whether the stream breaks after that
- * @param delayMillis pause before all of it
- * @param reply what is answered instead of the shard's answer; null = that
+ * @param answer whether the server replies
+ * @param breakStream whether the stream breaks afterwards
+ * @param delayMillis the delay before any of this happens
+ * @param reply a reply to send instead of the shard's; null to send the shard's
  */
 public record Reaction(
         boolean apply,
@@ -23,7 +23,7 @@ public record Reaction(
     /** As a healthy server. */
     public static final Reaction SERVE = new Reaction(true, true, false, 0, null);
 
-    /** Takes it and never comes back to it. */
+    /** Accepts the request but never executes or answers it. */
     public static final Reaction FORGET = new Reaction(false, false, false, 0, null);
 
     /** Executes it, but the answer is lost. */

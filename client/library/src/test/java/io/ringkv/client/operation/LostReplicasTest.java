@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Every server answers, but two of a shard's three replicas are gone: callers hear of it at once, and only of that. */
+/** All servers respond, but two of a shard's three replicas are gone: requests fail immediately with QUORUM_LOST. */
 final class LostReplicasTest {
     private final ScriptedServers servers = new ScriptedServers();
 
@@ -42,9 +42,9 @@ final class LostReplicasTest {
         assertThat(servers.requests).hasSize(3);
     }
 
-    /** Feared: the server that led is asked again and again, because nobody else is known to lead. */
+    /** The client must not keep retrying the former leader just because no other leader is known. */
     @Test
-    void hearsTheSurvivorAlthoughItBeganWhileAnElectionWasStillPossible() {
+    void asksTheSurvivorAlthoughTheRequestBeganDuringAnElection() {
         servers.answer(1, ErrorCode.UNKNOWN_SHARD);
         servers.answer(2, ErrorCode.UNKNOWN_SHARD);
         servers.answer(3, ErrorCode.NOT_LEADER);
@@ -77,7 +77,7 @@ final class LostReplicasTest {
         assertThat(read.code).isEqualTo(ErrorCode.OK);
     }
 
-    /** What was left behind on its way has no leader either. */
+    /** The servers that the shard has left report no leader either. */
     @Test
     void followsAShardThatHasMoved() {
         servers.answer(1, ErrorCode.QUORUM_LOST);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 final class OperationMetricsTest {
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
 
-    /** The fear: an application makes a new client, and its alerts look at the former one for ever. */
+    /** The metrics must include a client that an application creates to replace an earlier one. */
     @Test
     void allClientsOfARegistryCount() {
         OperationMetrics first = new OperationMetrics(registry, () -> 3);

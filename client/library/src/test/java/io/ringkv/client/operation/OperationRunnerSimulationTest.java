@@ -46,8 +46,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The whole life of thousands of writes in a network that does its worst, without threads, sockets or real time: each write
- * adds 1 to a key of its own, so the key shows how often it was applied.
+ * Simulates thousands of writes over a faulty network, without threads, sockets or real time. Each write increments its
+ * own key, so the key shows how often the write was applied.
  */
 final class OperationRunnerSimulationTest {
 
@@ -222,7 +222,9 @@ final class OperationRunnerSimulationTest {
         assertThat(world.increments).filteredOn(each -> each.failure == null).hasSizeGreaterThan(3_000);
     }
 
-    /** The fear: one that ends lets others go on that are due as well; they end twice, and those after them never. */
+    /**
+     * A completing write resumes others that are also due. They must not complete twice, nor later ones be forgotten.
+     */
     @Test
     void endsEachWriteOnceWhenAllAreDueTogetherAndNoServerCanBeReached() {
         World world = new World(10, 0, 10_000);
@@ -236,9 +238,11 @@ final class OperationRunnerSimulationTest {
         assertThat(outcomes.keySet()).containsExactly(ErrorFamily.UNAVAILABLE);
     }
 
-    /** The fear: whoever hears that one failed closes the client, and others that were due at the same time never end. */
+    /**
+     * If the callback of one failed write closes the client, the others that were due at that time must still complete.
+     */
     @Test
-    void endsAllWhenItIsClosedByWhoeverIsToldOfTheFirst() {
+    void completesAllWhenTheFirstCallbackClosesTheClient() {
         World world = new World(11, 0, 10_000);
         world.network.cut();
         world.closesWhenToldOfAFailure = true;
@@ -265,7 +269,7 @@ final class OperationRunnerSimulationTest {
                 .allSatisfy(each -> assertThat(each.failure)
                         .isInstanceOfSatisfying(
                                 RingKvException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CLIENT_QUEUE_FULL))
-                        .hasMessageContaining("100 unanswered requests"));
+                        .hasMessageContaining("100 outstanding requests"));
         world.increment(Duration.ofSeconds(5));
         world.loop.runAll();
         assertThat(world.increments.get(150).failure).isNull();

@@ -24,7 +24,7 @@ final class PendingOperationTest {
     private static final int ROUNDS = 1_000;
 
     @Test
-    void staysAwayForAsLongAsItWasToldAndNotInStepWithOthers() {
+    void backsOffForTheRequestedTimeWithJitter() {
         SplittableRandom random = new SplittableRandom(7);
         Set<Long> pauses = new TreeSet<>();
         for (int round = 0; round < ROUNDS; round++) {
@@ -40,7 +40,7 @@ final class PendingOperationTest {
     }
 
     @Test
-    void tellsItsCallerHowLongToStayAway() {
+    void reportsTheRetryDelayToItsCaller() {
         RingKvException failure = Failures.of(refused(ASKED_MILLIS), ErrorCode.OVERLOADED, "It was refused");
 
         assertThat(failure.retryAfterMillis()).isEqualTo(ASKED_MILLIS);

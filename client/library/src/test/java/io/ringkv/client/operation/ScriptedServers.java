@@ -117,11 +117,11 @@ final class ScriptedServers implements Transport {
         });
     }
 
-    /** What is newer comes with answers, or never. */
+    /** Never refreshes the map: newer records arrive only with replies. */
     static final class NoRefresher implements MapRefresher {
         @Override
         public void refresh(@Nullable ServerId informed) {
-            // Nobody is asked.
+            // No refresh is sent.
         }
 
         @Override

@@ -15,8 +15,8 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Servers and the network to them, in one thread and with all the bad luck of a seed: requests and answers are late or
- * lost, connections break, leaders change, and copies of requests arrive long after their sender has given up.
+ * A single-threaded simulation of servers and their network, with seeded random faults: requests and replies are
+ * delayed or lost, connections break, leaders change, and duplicates arrive long after the sender has given up.
  */
 final class SimulatedNetwork implements Transport {
 
@@ -140,7 +140,7 @@ final class SimulatedNetwork implements Transport {
             }
             reply = refusal.build();
         } else if (happens(0.1)) {
-            // The leader loses its office after it appended; the entry may be committed by the next one, some time.
+            // The leader steps down after appending the entry; its successor may commit it later.
             if (random.nextBoolean()) {
                 loop.after(millis(random.nextInt(5_000)), () -> shard.apply(request));
             }

@@ -10,8 +10,8 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /**
- * The client's machine falls asleep between a write and its answer. The clock for time limits stands still meanwhile; the shard's goes
- * on, and forgets the session that the write has opened. Feared: sent again, it would open another, and be applied again.
+ * The client's machine is suspended between a write and its reply. Its monotonic clock stops, while the shard's clock
+ * keeps running and expires the session that the write opened. A retry would open a new session and be applied twice.
  */
 final class SleepingMachineTest {
     private final ScriptedServers servers = new ScriptedServers();
@@ -39,7 +39,7 @@ final class SleepingMachineTest {
     }
 
     @Test
-    void sendsItAgainAfterANap() {
+    void retriesAfterAShortSuspend() {
         servers.losesAnswers = true;
         Outcome increment = increment();
         servers.pass(Duration.ofMillis(10));

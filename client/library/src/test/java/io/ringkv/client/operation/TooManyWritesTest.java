@@ -21,7 +21,9 @@ final class TooManyWritesTest {
             .limit(10L * Limits.SESSION_WINDOW)
             .toArray(Outcome[]::new);
 
-    /** The fear: each write is sent when its time is nearly over; the shard works, and nobody learns what came of it. */
+    /**
+     * Otherwise each write would be sent just before its deadline: the shard does the work, but the outcome is unknown.
+     */
     @Test
     void whatCannotBeAnsweredInTimeIsNeverSent() {
         servers.answerTime = Duration.ofMillis(700);
@@ -37,7 +39,7 @@ final class TooManyWritesTest {
                 .isBetween(4_000L, 7_000L);
     }
 
-    /** The fear: a long wait is taken for overload, and what has waited for an election fails though there is time. */
+    /** A long wait for an election must not be mistaken for overload while there is still time. */
     @Test
     void allAreSentAfterAnElection() {
         servers.answerTime = Duration.ofMillis(20);

@@ -49,7 +49,7 @@ final class RetryBudgetTest {
     }
 
     @Test
-    void refusesWhatMakesNoSense() {
+    void rejectsInvalidArguments() {
         assertThatThrownBy(() -> new RetryBudget(0, 0, 0, 0)).isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> new RetryBudget(1, 2, 0, 0)).isInstanceOf(IllegalArgumentException.class);
     }

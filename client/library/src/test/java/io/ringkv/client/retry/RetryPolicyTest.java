@@ -33,7 +33,7 @@ final class RetryPolicyTest {
         "KEY_NOT_FOUND, finish",
         "VALUE_MISMATCH, finish",
         "COUNTER_OVERFLOW, finish",
-        // The caller's mistake, or no hope.
+        // The caller's mistake, or a permanent failure.
         "KEY_TOO_LARGE, INVALID_ARGUMENT family stays",
         "DISK_FULL, stays",
         "FORBIDDEN, stays",
@@ -54,7 +54,7 @@ final class RetryPolicyTest {
         "DEADLINE_EXCEEDED_NOT_APPLIED, SAME 10",
         // A new session: nothing of this write was in the old one.
         "SESSION_EXPIRED, reopen",
-        // A server with a defect: elsewhere, but not in a hurry.
+        // A faulty server: another server, after a backoff.
         "INTERNAL, OTHER 10"
     })
     void decidesByCode(ErrorCode code, String expected) {
@@ -107,7 +107,7 @@ final class RetryPolicyTest {
     }
 
     @Test
-    void staysAwayAsLongAsTheServerAsks() {
+    void backsOffAsLongAsTheServerAsks() {
         AttemptOutcome busy = new AttemptOutcome(Kind.REFUSED, ErrorCode.OVERLOADED, false, false, 300);
 
         assertThat(RetryPolicy.afterAttempt(READ, busy)).isEqualTo(new Again(Where.SAME, 300, false, true));
@@ -239,14 +239,14 @@ final class RetryPolicyTest {
 
     @ParameterizedTest
     @CsvSource({"NOT_LEADER", "CONNECTION_LOST", "UNAVAILABLE", "QUORUM_LOST", "UNKNOWN_SHARD", "READ_NOT_CONFIRMED"})
-    void saysAtOnceThatTheQuorumIsLostWhenNobodyIsLeftToAsk(ErrorCode code) {
-        OperationFacts hopeless = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true);
+    void reportsQuorumLossWhenNoReplicaIsLeftToTry(ErrorCode code) {
+        OperationFacts quorumLost = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true);
 
-        assertThat(RetryPolicy.afterAttempt(hopeless, refused(code))).isEqualTo(new GiveUp(ErrorCode.QUORUM_LOST));
+        assertThat(RetryPolicy.afterAttempt(quorumLost, refused(code))).isEqualTo(new GiveUp(ErrorCode.QUORUM_LOST));
     }
 
     @Test
-    void asksEveryReplicaThatIsUpAndFollowsEveryHintBeforeItCallsAShardHopeless() {
+    void triesEveryLiveReplicaAndHintBeforeReportingQuorumLoss() {
         OperationFacts untried = new OperationFacts(true, false, false, 1, 0, 1, 4_000, true, true);
         OperationFacts none = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true);
         AttemptOutcome named = new AttemptOutcome(Kind.REFUSED, ErrorCode.NOT_LEADER, true, false, 0);
@@ -258,7 +258,7 @@ final class RetryPolicyTest {
         assertThat(RetryPolicy.afterAttempt(none, improved)).isInstanceOf(Again.class);
     }
 
-    /** Feared: a write that an old leader still has in its log, and may commit later, is reported as not applied. */
+    /** A write that is still in an old leader's log, and may commit later, must not be reported as not applied. */
     @Test
     void neverCallsADoubtfulWriteNotAppliedBecauseTheQuorumIsLost() {
         OperationFacts doubtful = new OperationFacts(true, true, false, 2, 0, 0, 4_000, true, true);

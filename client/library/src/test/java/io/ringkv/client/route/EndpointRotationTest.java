@@ -33,7 +33,7 @@ final class EndpointRotationTest {
         assertThat(rotation.next(null)).isEqualTo(first);
     }
 
-    /** The fear: thousands of clients come back after a fault, and all of them go to the same server. */
+    /** Otherwise thousands of clients would reconnect to the same server after a fault. */
     @Test
     void clientsBeginAtDifferentEndpoints() {
         Random random = new Random(1);
@@ -46,7 +46,7 @@ final class EndpointRotationTest {
     }
 
     @Test
-    void countsTheRoundsInWhichNobodyWasOfUse() {
+    void countsTheRoundsInWhichAllEndpointsFailed() {
         for (int i = 0; i < 5; i++) {
             long unused = rotation.failed(rotation.next(null), refused());
         }

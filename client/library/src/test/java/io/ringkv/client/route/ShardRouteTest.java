@@ -57,9 +57,9 @@ final class ShardRouteTest {
     }
 
     @Test
-    void aPublishedLeaderThatIsNoNewsDoesNotOutweighWhatServersAnswered() {
+    void anOldLeaderHintDoesNotOverrideReplies() {
         route.leaderPublished(ONE, 5);
-        route.leaderHeard(THREE);
+        route.leaderLearned(THREE);
 
         route.leaderPublished(ONE, 5);
         assertThat(route.leader()).isEqualTo(THREE);
@@ -69,7 +69,7 @@ final class ShardRouteTest {
 
     @Test
     void forgetsALeaderThatIsNoReplicaAnyMore() {
-        route.leaderHeard(ONE);
+        route.leaderLearned(ONE);
         route.update(record(1, null, TWO, THREE, FOUR));
 
         assertThat(route.leader()).isNull();
@@ -94,7 +94,7 @@ final class ShardRouteTest {
         assertThat(route.revisionWanted(2)).isZero();
     }
 
-    /** Feared: a reader whose map is old forgets what it was told that another has written since, and reads from before. */
+    /** A reader with an old shard map must remember the revisions of a joined session, or it could read older data. */
     @Test
     void wantsWhatOthersHaveSeenOfAnIncarnationThatItDoesNotKnowYet() {
         route.seen(1, 7);

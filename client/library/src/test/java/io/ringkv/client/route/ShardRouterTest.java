@@ -20,7 +20,7 @@ class ShardRouterTest {
     private static final ShardRecord RECORD =
             new ShardRecord(SHARD, new GroupId(new UUID(1, 1)), 1, TokenRange.fullCircle(), 1, 1, List.of(), null);
 
-    /** The fear: a client joins a session before it has heard of the shard, and does not see what that session has written. */
+    /** A client that joins a session before it knows the shard must still see that session's writes. */
     @Test
     void keepsRevisionsOfShardsThatItDoesNotKnowYet() {
         ShardRouter router = new ShardRouter();

@@ -36,7 +36,7 @@ final class ShardSessionTest {
     }
 
     @Test
-    void newsOfAnEarlierGenerationAreIgnored() {
+    void updatesForAnEarlierGenerationAreIgnored() {
         int first = session.generation();
         session.learned(77, first);
         session.expired(first);

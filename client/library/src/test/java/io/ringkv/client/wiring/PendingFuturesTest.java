@@ -19,7 +19,7 @@ final class PendingFuturesTest {
     private final CompletableFuture<String> answer = new CompletableFuture<>();
     private final List<String> done = new ArrayList<>();
 
-    /** Feared: an application that asks often, with long time limits, holds every answer until its time is over. */
+    /** Otherwise an application with many requests and long timeouts would retain every result until its timeout. */
     @Test
     void keepsNothingForWhatIsAnswered() {
         answers.add(answer, TIME, () -> done.add("late"));

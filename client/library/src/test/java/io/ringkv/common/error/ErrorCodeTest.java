@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Numbers are for ever, and enough to decide by. */
+/** Error numbers never change, and a number alone tells the caller how to react. */
 class ErrorCodeTest {
 
     private static final Pattern SENTENCE = Pattern.compile("[A-Z].*[^.]\\.");
@@ -67,7 +67,7 @@ class ErrorCodeTest {
         "999, OUTCOME_UNKNOWN",
         "1099, FORBIDDEN",
         "1199, INTERNAL",
-        // outside every range nothing can be promised
+        // nothing is known about numbers outside all families
         "1, INTERNAL",
         "99, INTERNAL",
         "1200, INTERNAL",
@@ -76,7 +76,7 @@ class ErrorCodeTest {
         "2147483647, INTERNAL",
         "-2147483648, INTERNAL",
     })
-    void actsOnYoungerNumbersAsTheirFamily(int number, ErrorCode acted) {
+    void mapsUnknownNumbersToTheirFamily(int number, ErrorCode acted) {
         assertThat(ErrorCode.ofNumber(number)).isNull();
         assertThat(ErrorCode.ofWire(number)).isEqualTo(acted);
     }
@@ -91,10 +91,10 @@ class ErrorCodeTest {
         assertThat(code.effect()).isNotEqualTo(Effect.APPLIED);
     }
 
-    /** The fear: a script retries, or gives up, because an exit code says less or more than is known. */
+    /** Scripts retry or give up based on the exit code, so it must say exactly what is known. */
     @ParameterizedTest
     @EnumSource(value = ErrorCode.class, names = "OK", mode = EnumSource.Mode.EXCLUDE)
-    void promisesNotAppliedOnlyWhereItIsCertain(ErrorCode code) {
+    void reportsNotAppliedOnlyWhereItIsCertain(ErrorCode code) {
         boolean doubtful = code.effect() == Effect.UNKNOWN;
 
         if (code.exitCode() == ExitCode.UNAVAILABLE) {

@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** {@code docs/errors.md} says what the code does. {@code -Dringkv.regenerate=true} writes it anew. */
+/** Keeps {@code docs/errors.md} in sync with the code. {@code -Dringkv.regenerate=true} regenerates it. */
 class ErrorDocumentTest {
 
     private static final Path DOCUMENT = SourceTree.path("docs/errors.md");
@@ -22,7 +22,7 @@ class ErrorDocumentTest {
         }
 
         assertThat(Files.readString(DOCUMENT))
-                .as("docs/errors.md; write it anew with -Dringkv.regenerate=true")
+                .as("docs/errors.md; regenerate it with -Dringkv.regenerate=true")
                 .isEqualTo(expected);
     }
 
@@ -30,21 +30,23 @@ class ErrorDocumentTest {
         StringBuilder text = new StringBuilder("""
                 # Errors
 
-                Every error of RingKV has a code: a name for people and a number for programs. Names may be improved, numbers
-                never change. The hundreds of a number are its family, and the family is what a caller decides by; so a client
-                can act on codes younger than itself. A number outside every family counts as INTERNAL.
+                Every RingKV error has a code with a name and a number. Numbers never change; names may. The hundreds of
+                a number determine its family, and the family tells the caller how to react, so a client can also handle
+                codes from newer releases. A number outside all families counts as INTERNAL.
 
-                Messages read `CODE: sentence. cause. what to do next.`
+                Messages have the form `CODE: sentence. cause. what to do next.`
 
-                *Applied* says what an attempt that was answered so may have changed. A code describes one attempt: a request as
-                a whole is "not applied" only if every attempt was refused that way. The client library keeps count and answers
-                OUTCOME_UNKNOWN where one attempt is in doubt.
+                The column *Applied* says whether an attempt that failed with the code may have changed data. A code
+                describes one attempt, and a request is "not applied" only if that is true of all its attempts. The client
+                library tracks this and reports OUTCOME_UNKNOWN if any attempt is in doubt.
 
-                A failed gRPC call carries the code in its status details. Without it the status alone proves "not applied" only
-                where it is INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION or ABORTED: gRPC itself never gives these. All
-                others, UNAVAILABLE among them, it also gives for calls that broke on the way, whose outcome is in doubt.
+                A failed gRPC call carries the code in the trailer `ringkv-failure-bin`. Without that trailer, only the
+                statuses INVALID_ARGUMENT, NOT_FOUND, FAILED_PRECONDITION and ABORTED prove that the request was not
+                applied, because gRPC never generates them itself. Any other status, including UNAVAILABLE, can also come
+                from a call that was interrupted in transit, and leaves the outcome in doubt.
 
-                This file is made from `io.ringkv.common.error.ErrorCode`; a test keeps the two equal.
+                This page is generated from `io.ringkv.common.error.ErrorCode`. `ErrorDocumentTest` checks it, and
+                regenerates it when run with `-Dringkv.regenerate=true`.
 
                 ## Families
 

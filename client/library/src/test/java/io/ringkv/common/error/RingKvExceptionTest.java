@@ -35,10 +35,10 @@ class RingKvExceptionTest {
 
         assertThat(failure)
                 .hasMessage("PORT_IN_USE: Cannot listen on 127.0.0.1:7400. IOException: Address already in use."
-                        + " Stop it or choose another port.")
+                        + " Stop the other process or choose another port.")
                 .hasCause(cause);
         assertThat(new RingKvException(ErrorCode.INTERNAL, "Oops!", new IllegalStateException()))
-                .hasMessage("INTERNAL: Oops! IllegalStateException. Report it with the log of the process.");
+                .hasMessage("INTERNAL: Oops! IllegalStateException. Report it and include the log of the process.");
     }
 
     @Test
@@ -67,7 +67,8 @@ class RingKvExceptionTest {
         assertThat(RingKvException.builder(ErrorCode.NO_LEADER)
                         .retryAfterMillis(-5)
                         .build())
-                .hasMessage("NO_LEADER: The shard has no leader now. Try again; see ringkv status if it lasts.")
+                .hasMessage(
+                        "NO_LEADER: The shard currently has no leader. Try again; run ringkv status if the error persists.")
                 .extracting(RingKvException::retryAfterMillis)
                 .isEqualTo(0L);
     }
@@ -80,7 +81,8 @@ class RingKvExceptionTest {
         assertThat(failure.code()).isEqualTo(ErrorCode.SHARD_QUEUE_FULL);
         assertThat(failure.retryAfterMillis()).isEqualTo(30);
         assertThat(RingKvException.fromWire(802, "", 0))
-                .hasMessage("NO_LEADER: The shard has no leader now. Try again; see ringkv status if it lasts.");
+                .hasMessage(
+                        "NO_LEADER: The shard currently has no leader. Try again; run ringkv status if the error persists.");
     }
 
     @Test

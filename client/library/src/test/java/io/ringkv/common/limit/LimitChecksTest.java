@@ -33,13 +33,10 @@ class LimitChecksTest {
 
     static Stream<Refusal> refusals() {
         return Stream.of(
-                new Refusal(ErrorCode.KEY_EMPTY, () -> LimitChecks.checkKey(new byte[0]), "0 bytes", "1"),
-                new Refusal(ErrorCode.KEY_TOO_LARGE, () -> LimitChecks.checkKey(new byte[4097]), "4097", "4096"),
+                new Refusal(ErrorCode.KEY_EMPTY, () -> LimitChecks.checkKeyLength(0), "0 bytes", "1"),
+                new Refusal(ErrorCode.KEY_TOO_LARGE, () -> LimitChecks.checkKeyLength(4097), "4097", "4096"),
                 new Refusal(
-                        ErrorCode.VALUE_TOO_LARGE,
-                        () -> LimitChecks.checkValue(new byte[MIB + 1]),
-                        "1048577",
-                        "1048576"),
+                        ErrorCode.VALUE_TOO_LARGE, () -> LimitChecks.checkValueLength(MIB + 1), "1048577", "1048576"),
                 new Refusal(ErrorCode.BATCH_EMPTY, () -> LimitChecks.checkBatch(0, 0), "0", "1"),
                 new Refusal(ErrorCode.BATCH_TOO_MANY_KEYS, () -> LimitChecks.checkBatch(129, 1), "129", "128"),
                 new Refusal(
@@ -66,12 +63,7 @@ class LimitChecksTest {
                 new Refusal(
                         ErrorCode.FRAME_TOO_LARGE,
                         () -> LimitChecks.checkOperationBytes(Limits.MAX_OPERATION_BYTES + 1L),
-                        "limit is " + Limits.MAX_OPERATION_BYTES),
-                new Refusal(
-                        ErrorCode.FRAME_TOO_LARGE,
-                        () -> LimitChecks.checkFrameBytes(4L * MIB + 1),
-                        "4194305",
-                        "4194304"));
+                        "limit is " + Limits.MAX_OPERATION_BYTES));
     }
 
     @ParameterizedTest
@@ -86,10 +78,10 @@ class LimitChecksTest {
     @Test
     void acceptsTheLastAllowedValues() {
         assertThatCode(() -> {
-                    LimitChecks.checkKey(new byte[1]);
-                    LimitChecks.checkKey(new byte[4096]);
-                    LimitChecks.checkValue(new byte[0]);
-                    LimitChecks.checkValue(new byte[MIB]);
+                    LimitChecks.checkKeyLength(1);
+                    LimitChecks.checkKeyLength(4096);
+                    LimitChecks.checkValueLength(0);
+                    LimitChecks.checkValueLength(MIB);
                     LimitChecks.checkBatch(1, 0);
                     LimitChecks.checkBatch(128, 2L * MIB);
                     LimitChecks.checkGetKeys(1);
@@ -99,7 +91,6 @@ class LimitChecksTest {
                     LimitChecks.checkRequestTimeoutMillis(1);
                     LimitChecks.checkRequestTimeoutMillis(300_000);
                     LimitChecks.checkOperationBytes(Limits.MAX_OPERATION_BYTES);
-                    LimitChecks.checkFrameBytes(4L * MIB);
                 })
                 .doesNotThrowAnyException();
     }
@@ -128,7 +119,7 @@ class LimitChecksTest {
                 .hasMessageContaining("1 to 63");
     }
 
-    /** The fear: a request that passes its own check and then breaks the leader of its shard. */
+    /** A request that passes its own size check must not exceed a later limit and make the shard's leader step down. */
     @Test
     void leavesRoomForTheLargestRequestAtEveryStep() {
         int largestSingle = Limits.MAX_KEY_BYTES + 2 * Limits.MAX_VALUE_BYTES;

@@ -120,7 +120,7 @@ class RingTest {
     }
 
     @Test
-    void refusesRingsThatAreNone() {
+    void rejectsInvalidRings() {
         TreeMap<Token, ShardId> twice = new TreeMap<>();
         twice.put(new Token(1), new ShardId(1));
         twice.put(new Token(2), new ShardId(1));

@@ -36,7 +36,7 @@ class ShardMapDiffTest {
 
     @ParameterizedTest
     @ValueSource(longs = {31, 32, 33, 34})
-    void leadsToTheLastMapStepByStepThoughNewsCameEarly(long seed) {
+    void reachesTheLastMapAlthoughRecordsArrivedEarly(long seed) {
         Random random = new Random(seed);
         List<ShardMap> maps = new ShardMapHistory(seed, 3, 60).maps();
         ShardMap copy = maps.get(0);

@@ -92,7 +92,7 @@ class ShardMapTest {
         assertThat(complete).as("complete maps among the examples").isGreaterThan(100);
     }
 
-    /** The fear: two clients that heard the same news in different order disagree for ever. */
+    /** Two clients that receive the same records in different orders must converge. */
     @ParameterizedTest
     @ValueSource(longs = {11, 12, 13, 14, 15})
     void learnsTheSameFromRecordsInAnyOrder(long seed) {
@@ -202,7 +202,7 @@ class ShardMapTest {
     }
 
     @Test
-    void refusesWhatCannotBe() {
+    void rejectsInvalidArguments() {
         ShardRecord shard = shard(1, TokenRange.fullCircle(), 1);
         ShardMap foreign = ShardMap.empty(new ClusterId(new UUID(9, 9)));
 

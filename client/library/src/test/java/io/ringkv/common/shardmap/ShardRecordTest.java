@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Of two records of a shard everybody keeps the same one, in whatever order they arrive. */
+/** Every receiver keeps the same one of two records of a shard, in whatever order they arrive. */
 class ShardRecordTest {
 
     private static final ServerId LEADER = new ServerId(7);
@@ -59,7 +59,7 @@ class ShardRecordTest {
     }
 
     @Test
-    void refusesWhatCannotBe() {
+    void rejectsInvalidArguments() {
         ShardRecord otherShard =
                 new ShardRecord(new ShardId(2), group(), 1, TokenRange.fullCircle(), 1, 1, List.of(), null);
 

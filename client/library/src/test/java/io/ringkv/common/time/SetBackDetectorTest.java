@@ -22,7 +22,7 @@ final class SetBackDetectorTest {
     }
 
     @Test
-    void smallCorrectionsAndStepsForwardAreNoReasonToSpeak() {
+    void ignoresSmallCorrectionsAndForwardSteps() {
         assertThat(detector.look(50_500, -6 * SECOND)).isEmpty();
         assertThat(detector.look(9_000_000, -5 * SECOND)).isEmpty();
     }

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is sent is what is understood, and what is no map is refused by name. */
+/** Messages survive a round trip, and an invalid map is rejected with a description of the problem. */
 class ShardMapMessagesTest {
 
     @ParameterizedTest

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** Passes connections on to a port, as a firewall does: those it has forgotten stay open, and nothing comes through them. */
+/** A TCP relay that can drop connections as a firewall does: they stay open, but no data passes. */
 public final class ForgetfulRelay implements AutoCloseable {
     private static final int SLOW_BYTES = 16_384;
 
-    private final ServerSocket door = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+    private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final int target;
     private final List<Connection> connections = new CopyOnWriteArrayList<>();
     private volatile long pauseNanos;
@@ -40,7 +40,7 @@ public final class ForgetfulRelay implements AutoCloseable {
         this.target = target;
         run(() -> {
             while (true) {
-                Socket from = door.accept();
+                Socket from = listener.accept();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delayMillis));
                 connections.add(new Connection(from));
             }
@@ -48,22 +48,22 @@ public final class ForgetfulRelay implements AutoCloseable {
     }
 
     public String address() {
-        return "127.0.0.1:" + door.getLocalPort();
+        return "127.0.0.1:" + listener.getLocalPort();
     }
 
-    /** From now on the connections there are lead nowhere; new ones are passed on. */
+    /** Blackholes all existing connections. New ones are still relayed. */
     public void forget() {
         connections.forEach(connection -> connection.isForgotten = true);
     }
 
-    /** From now on the connection over which most was sent leads nowhere. */
+    /** Blackholes the connection that has sent the most data. */
     public void forgetBusiest() {
         connections.stream()
                 .max(Comparator.comparingLong(connection -> connection.sentBytes.get()))
                 .ifPresent(connection -> connection.isForgotten = true);
     }
 
-    /** The connections there are break. */
+    /** Breaks all existing connections. */
     public void breakAll() throws IOException {
         for (Connection connection : connections) {
             connection.from.close();
@@ -73,7 +73,7 @@ public final class ForgetfulRelay implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        door.close();
+        listener.close();
         breakAll();
     }
 
