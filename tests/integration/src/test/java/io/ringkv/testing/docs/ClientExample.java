@@ -27,7 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** The code that docs/client.md and README.md show: what stands between the region marks, which a test compares. */
+/** The examples of docs/client.md and README.md. {@link ClientGuideTest} compares each region with those pages. */
 final class ClientExample {
 
     private final BlockingRingKvClient client;
@@ -156,19 +156,19 @@ final class ClientExample {
 
     boolean book(Bytes seat, Bytes me) {
         // region outcome
-        WriteOptions patient = WriteOptions.defaults().withTimeout(Duration.ofSeconds(20));
+        WriteOptions options = WriteOptions.defaults().withTimeout(Duration.ofSeconds(20));
         try {
-            return client.compareAndSet(seat, Expectation.absent(), me, patient).applied();
+            return client.compareAndSet(seat, Expectation.absent(), me, options).applied();
         } catch (RingKvException failure) {
             return switch (failure.family()) {
-                // Applied, not applied, or not yet. The value says whose seat it is, so asking again is enough.
+                // The write may or may not be applied. The value identifies the owner, so it is safe to repeat.
                 case OUTCOME_UNKNOWN ->
-                    client.compareAndSet(seat, Expectation.absent(), me, patient)
+                    client.compareAndSet(seat, Expectation.absent(), me, options)
                                     .applied()
                             || client.get(seat).value().equals(Optional.of(me));
-                // Certainly not applied. Trying again later is safe.
+                // The write was not applied. It is safe to retry later.
                 case UNAVAILABLE, OVERLOADED, NOT_LEADER, STALE -> false;
-                // A mistake of ours, or something an operator has to see.
+                // A bug in the caller, or a problem that needs an operator.
                 default -> throw failure;
             };
         }

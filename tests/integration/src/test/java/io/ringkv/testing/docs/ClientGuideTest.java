@@ -9,7 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The Java that documents show is code which compiles and runs. */
+/** Checks that the Java examples in the docs match code that the tests compile and run. */
 final class ClientGuideTest {
     private static final Path ROOT = SourceTree.ROOT;
     private static final Path GUIDE = ROOT.resolve("docs/client.md");
