@@ -1,4 +1,5 @@
-<!-- Logging of commands that do not begin with server, servers or manager: only what is wrong, and never on standard output, which is for data. -->
+<!-- Logging of all commands except server, servers and manager: errors only, to standard error.
+     Standard output is reserved for data. -->
 <configuration>
   <appender name="console" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>

@@ -7,8 +7,8 @@
     </encoder>
   </appender>
 
-  <!-- Ratis adds a stack trace to all it says, some of which is said at every start, for each message that comes before a
-       group is open. Here the name of the exception has to do. -->
+  <!-- Ratis logs a stack trace with every message, including routine ones for requests that arrive at startup before
+       a group is open. This appender prints only the first line of the exception. -->
   <appender name="ratis" class="ch.qos.logback.core.ConsoleAppender">
     <target>System.err</target>
     <encoder>
@@ -16,8 +16,8 @@
     </encoder>
   </appender>
 
-  <!-- Whoever reads standard error may stall, as a log collector does whose disk is full, and nobody who serves others may
-       wait for that: what finds no room in these queues is lost. -->
+  <!-- The reader of standard error may stall, for example a log collector whose disk is full. Threads that serve
+       requests must not block on it, so logging is asynchronous and lines are dropped when a queue is full. -->
   <shutdownHook class="ch.qos.logback.core.hook.DefaultShutdownHook" />
   <appender name="console-queue" class="ch.qos.logback.classic.AsyncAppender">
     <queueSize>1024</queueSize>
@@ -32,7 +32,7 @@
     <appender-ref ref="ratis" />
   </appender>
 
-  <!-- Ratis logs every step of every shard; what an operator needs to know, RingKV says itself. -->
+  <!-- Ratis logs every step of every shard; RingKV itself logs what an operator needs to know. -->
   <logger name="org.apache.ratis" level="${RINGKV_RATIS_LOG_LEVEL:-ERROR}" additivity="false">
     <appender-ref ref="ratis-queue" />
   </logger>

@@ -1,192 +1,197 @@
 # RingKV manager: all settings with their defaults.
 #
-# Remove the # in front of a setting to change it. A flag wins over the environment, the environment
-# over this file. Keys may also be nested. An unknown key is an error.
+# Remove the # in front of a setting to change it. A flag overrides the environment, and the
+# environment overrides this file. Keys may also be nested. An unknown key is an error.
 
 # ---- general ----
 
-# Directory of everything this manager keeps. One process at a time; made if missing.
+# Data directory of this manager; created if missing. Only one process can use it at a time.
 # Value: a path
 # Environment: RINGKV_DATA
 #data: data/manager
 
-# Name for people, such as m1. Empty: one is chosen when the cluster is created.
+# Human-readable name, such as m1. If empty, one is chosen when the cluster is created.
 # Value: text
 # Environment: RINGKV_LABEL
 #label: ""
 
-# Client addresses of any managers or servers of a cluster in which this manager shall stand by: it
-# becomes a member when one is down or an operator adds it. Empty: it waits for cluster bootstrap.
-# Value: a list, separated by commas, of: text
+# Client addresses of any managers or servers of an existing cluster, which this manager joins as a
+# standby. It becomes a member when a member is down or an operator adds it. If empty, the manager
+# waits for cluster bootstrap.
+# Value: a comma-separated list of: text
 # Environment: RINGKV_JOIN
 #join: ""
 
-# Address to listen on. There is no TLS yet: keep to networks you trust.
+# Address to listen on. Connections are not encrypted (there is no TLS), so use only trusted
+# networks.
 # Value: text
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
 
-# Host under which servers, clients and other managers reach this one; fixed once the cluster
-# exists. Empty: as listen-host.
+# Host at which servers, clients and other managers reach this manager. Cannot be changed once the
+# cluster exists. If empty, listen-host is used.
 # Value: text
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""
 
-# First port: +0 clients and operators, +1 servers, +2 Raft. 0: any free ports, written to run.json.
+# First of three ports: +0 for clients and operators, +1 for servers, +2 for Raft. With 0, free
+# ports are chosen and written to run.json.
 # Value: a whole number, 0 to 65533
 # Environment: RINGKV_BASE_PORT
 #base-port: 8400
 
 # ---- liveness ----
 
-# How often the leader looks at who is silent. A tick counts twice its length at most, so that the
-# leader accuses nobody of its own sleep.
-# Too small: work without effect
-# Too large: silence is noticed late
+# How often the leading manager checks for missed heartbeats. One tick counts as at most twice this
+# interval, so that a pause of the manager itself does not make servers look unresponsive.
+# Too small: unnecessary work
+# Too large: unresponsive servers are detected late
 # Value: a duration such as 300ms or 5s, 10ms to 10s
 # Environment: RINGKV_LIVENESS_TICK
 #liveness.tick: 500ms
 
 # ---- general ----
 
-# A server silent for so long is shown as SUSPECT; nothing is done about it yet.
-# Too small: every pause of a garbage collector shows
-# Too large: people learn late
+# A server that sends no heartbeat for this long is shown as SUSPECT. No action is taken yet.
+# Too small: every garbage collection pause is reported
+# Too large: operators learn of failures late
 # Value: a duration such as 300ms or 5s, 100ms to 10m
 # Environment: RINGKV_SUSPECT_AFTER
 #suspect-after: 3s
 
-# A server silent for so long is declared DOWN. If more than a third fall silent at once, not before
-# ten times as long.
-# Too small: a restart costs a copy of all the server's data
-# Too large: shards have a replica less for long after a crash
+# A server that sends no heartbeat for this long is declared DOWN. If more than a third of the
+# servers become unresponsive at once, the manager waits ten times as long.
+# Too small: a restart causes all of the server's data to be copied
+# Too large: shards stay under-replicated for longer after a crash
 # Value: a duration such as 300ms or 5s, 200ms to 1d
 # Environment: RINGKV_DOWN_AFTER
 #down-after: 1m
 
 # ---- member ----
 
-# A member of the manager group that does not answer its leader for so long is DOWN, and a standby
-# takes its place.
-# Too small: a restart costs a member its place
-# Too large: the group survives a loss less for long after a crash
+# A member of the manager group that does not respond to its leader for this long is declared DOWN
+# and is replaced by a standby.
+# Too small: a member is replaced when it restarts
+# Too large: the group tolerates one failure fewer for longer after a crash
 # Value: a duration such as 300ms or 5s, 200ms to 1d
 # Environment: RINGKV_MEMBER_REPLACE_AFTER
 #member.replace-after: 1m
 
-# A change of one member that takes longer is given up.
-# Too small: members are never added because of an election
-# Too large: what hangs is noticed late
+# Timeout for adding or removing one member of the manager group.
+# Too small: an election is enough to make adding a member fail
+# Too large: a stuck change is detected late
 # Value: a duration such as 300ms or 5s, 1s to 1h
 # Environment: RINGKV_MEMBER_CHANGE_TIMEOUT
 #member.change-timeout: 30s
 
 # ---- operation ----
 
-# Most replicas that one server gives away or is given at a time.
-# Too small: repair and balance take long
-# Too large: clients feel the copying
+# Maximum number of replicas that move to or from one server at a time.
+# Too small: repair and rebalancing are slow
+# Too large: copying slows down client requests
 # Value: a whole number, 1 to 100; in replicas
 # Environment: RINGKV_OPERATION_PER_SERVER
 #operation.per-server: 2
 
-# Most shards whose replicas change at a time, altogether; more in a large cluster, see
-# operation.servers-per-change.
-# Too small: repair and balance take long
-# Too large: the network is full of copies
+# Maximum number of shards in the cluster whose replicas change at a time. The limit is higher in a
+# large cluster; see operation.servers-per-change.
+# Too small: repair and rebalancing are slow
+# Too large: copying saturates the network
 # Value: a whole number, 1 to 1000; in shards
 # Environment: RINGKV_OPERATION_PER_CLUSTER
 #operation.per-cluster: 8
 
-# Most shards whose leader is moved at a time, altogether; more in a large cluster, see
-# operation.servers-per-change.
-# Too small: leaders are evened out slowly
-# Too large: many shards pause for a moment at once
+# Maximum number of concurrent leadership transfers in the cluster. The limit is higher in a large
+# cluster; see operation.servers-per-change.
+# Too small: leaders are rebalanced slowly
+# Too large: many shards pause briefly at the same time
 # Value: a whole number, 1 to 1000; in shards
 # Environment: RINGKV_OPERATION_LEADER_TRANSFERS
 #operation.leader-transfers: 8
 
-# One shard may change at a time for each so many living servers, where that is more than
-# operation.per-cluster or operation.leader-transfers say.
-# Too small: the network is full of copies
-# Too large: repair and balance take long in large clusters
+# Allows one concurrent shard change per this many live servers, if that gives a higher limit than
+# operation.per-cluster or operation.leader-transfers.
+# Too small: copying saturates the network
+# Too large: repair and rebalancing are slow in large clusters
 # Value: a whole number, 1 to 100000; in servers
 # Environment: RINGKV_OPERATION_SERVERS_PER_CHANGE
 #operation.servers-per-change: 5
 
-# A new replica must have all data of its shard after so long, and 1 s more for each 4 MiB of it, or
-# the operation is undone and tried again.
-# Too small: replicas are not copied over slow links
-# Too large: a copy that hangs is noticed late
+# Time within which a new replica must have all data of its shard, plus 1 s for each 4 MiB of data.
+# Otherwise the operation is rolled back and retried.
+# Too small: replicas cannot be copied over slow links
+# Too large: a stuck copy is detected late
 # Value: a duration such as 300ms or 5s, 1s to 1d
 # Environment: RINGKV_OPERATION_ADD_TIMEOUT
 #operation.add-timeout: 10m
 
-# The same for every other step of an operation.
-# Too small: operations are undone because of an election
-# Too large: what hangs is noticed late
+# Timeout for each step of an operation other than copying a replica. When it expires, the operation
+# is rolled back and retried.
+# Too small: an election is enough to roll an operation back
+# Too large: a stuck step is detected late
 # Value: a duration such as 300ms or 5s, 1s to 1h
 # Environment: RINGKV_OPERATION_STEP_TIMEOUT
 #operation.step-timeout: 30s
 
-# A shard on which an operation has failed is left alone for so long.
-# Too small: what cannot succeed is tried for ever
-# Too large: repair waits
+# How long the manager waits after a failed operation before it starts another one on that shard.
+# Too small: operations that cannot succeed are retried constantly
+# Too large: repairs are delayed
 # Value: a duration such as 300ms or 5s, 1s to 1d
 # Environment: RINGKV_OPERATION_RETRY_AFTER
 #operation.retry-after: 30s
 
-# Replicas and leaders are evened out when no server has come, gone or started anew for so long.
-# Repairs do not wait.
-# Too small: leaders move while servers are restarted in turn
-# Too large: a new server stays empty for long
+# Replicas and leaders are rebalanced only after no server has joined, left or restarted for this
+# long. Repairs do not wait.
+# Too small: leaders move during a rolling restart
+# Too large: a new server stays empty for longer
 # Value: a duration such as 300ms or 5s, 1ms to 1d
 # Environment: RINGKV_OPERATION_BALANCE_AFTER
 #operation.balance-after: 5s
 
 # ---- raft ----
 
-# A member of a Raft group that hears no leader for so long may call an election; the time is drawn
-# between min and max.
-# Too small: false elections under load or garbage collection
-# Too large: longer gaps when a leader dies
+# Lower bound of the election timeout, which is chosen at random between the two bounds. A Raft
+# member that hears from no leader for that long may start an election.
+# Too small: needless elections under load or during garbage collection
+# Too large: longer outages when a leader fails
 # Value: a duration such as 300ms or 5s, 100ms to 1m
 # Environment: RINGKV_RAFT_ELECTION_TIMEOUT_MIN
 #raft.election-timeout-min: 500ms
 
-# Upper bound of the election timeout; above the lower one.
+# Upper bound of the election timeout. Must be above raft.election-timeout-min.
 # Too small: split votes
-# Too large: longer gaps when a leader dies
+# Too large: longer outages when a leader fails
 # Value: a duration such as 300ms or 5s, 200ms to 1m
 # Environment: RINGKV_RAFT_ELECTION_TIMEOUT_MAX
 #raft.election-timeout-max: 1s
 
 # ---- disk ----
 
-# The manager's log is not opened with less free disk space than this.
+# Minimum free disk space for opening the manager's log.
 # Too small: the disk fills up while the manager runs
-# Too large: the manager does not start although there is room
+# Too large: the manager does not start although there is enough space
 # Value: a size such as 64KiB or 4MiB, 0B to 1TiB
 # Environment: RINGKV_DISK_FREE_SPACE_MIN
 #disk.free-space-min: 64MiB
 
 # ---- general ----
 
-# How long handing leadership away may take when the process stops in good order.
-# Too small: the others wait for an election
-# Too large: the stop takes long when no other manager can lead
+# Maximum time for transferring leadership during a graceful shutdown.
+# Too small: the other managers have to wait for an election
+# Too large: the shutdown is slow when no other manager can lead
 # Value: a duration such as 300ms or 5s, 1ms to 5m
 # Environment: RINGKV_STOP_TIMEOUT
 #stop-timeout: 3s
 
-# Threads for all connections. One coalesces best; more only where one is saturated.
+# Number of network threads for all connections. One thread batches best; add more only if it is
+# saturated.
 # Value: a whole number, 1 to 64; in threads
 # Environment: RINGKV_EVENT_LOOP_THREADS
 #event-loop-threads: 1
 
-# Holds another text after each start of the host. After a crash it tells whether only this process
-# died, or the host with all that was not written through. Without such a file the latter is
-# assumed; one that stays the same over a crash of the host is not safe.
+# File whose content changes at every boot of the host. After a crash it shows whether only this
+# process died, or the host went down and lost data that was not fsynced. If the file is missing, a
+# host crash is assumed. A file that stays the same across a host crash is unsafe.
 # Value: a path
 # Environment: RINGKV_BOOT_ID_FILE
 #boot-id-file: /proc/sys/kernel/random/boot_id

@@ -1,317 +1,331 @@
 # Settings of a RingKV server: all settings with their defaults.
 #
-# Remove the # in front of a setting to change it. A flag wins over the environment, the environment
-# over this file. Keys may also be nested. An unknown key is an error.
+# Remove the # in front of a setting to change it. A flag overrides the environment, and the
+# environment overrides this file. Keys may also be nested. An unknown key is an error.
 
 # ---- general ----
 
-# Directory of everything this server keeps. One process at a time; made if missing.
+# Data directory of this server; created if missing. Only one process can use it at a time.
 # Value: a path
 # Environment: RINGKV_DATA
 #data: data/server
 
-# Name for people, such as s1, unique in the cluster. Empty: the manager chooses one.
+# Human-readable name, such as s1, unique in the cluster. If empty, the manager chooses one.
 # Value: text
 # Environment: RINGKV_LABEL
 #label: ""
 
-# Client addresses of any managers or servers of the cluster; one that lives is enough.
-# Value: a list, separated by commas, of: text
+# Client addresses of any managers or servers of the cluster. One reachable address is enough.
+# Value: a comma-separated list of: text
 # Environment: RINGKV_JOIN
 #join: 127.0.0.1:8400,127.0.0.1:8410,127.0.0.1:8420
 
-# Address to listen on. There is no TLS yet: keep to networks you trust.
+# Address to listen on. Connections are not encrypted (there is no TLS), so use only trusted
+# networks.
 # Value: text
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
 
-# Host under which clients and other servers reach this one; fixed once it has joined. Empty: as
-# listen-host.
+# Host at which clients and other servers reach this server. Cannot be changed after the server has
+# joined. If empty, listen-host is used.
 # Value: text
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""
 
-# First port: +0 clients, +1 servers among themselves, +2 Raft. 0: any free ports, written to
-# run.json.
+# First of three ports: +0 for clients, +1 for other servers, +2 for Raft. With 0, free ports are
+# chosen and written to run.json.
 # Value: a whole number, 0 to 65532
 # Environment: RINGKV_BASE_PORT
 #base-port: 7400
 
-# Failure domain, such as a rack: replicas of a shard are put into different zones where there are
-# enough.
+# Failure domain, such as a rack. The replicas of a shard are placed in different zones if there are
+# enough zones.
 # Value: text
 # Environment: RINGKV_ZONE
 #zone: ""
 
 # ---- raft ----
 
-# A member of a Raft group that hears no leader for so long may call an election; the time is drawn
-# between min and max.
-# Too small: false elections under load or garbage collection
-# Too large: longer gaps when a leader dies
+# Lower bound of the election timeout, which is chosen at random between the two bounds. A Raft
+# member that hears from no leader for that long may start an election.
+# Too small: needless elections under load or during garbage collection
+# Too large: longer outages when a leader fails
 # Value: a duration such as 300ms or 5s, 100ms to 1m
 # Environment: RINGKV_RAFT_ELECTION_TIMEOUT_MIN
 #raft.election-timeout-min: 500ms
 
-# Upper bound of the election timeout; above the lower one.
+# Upper bound of the election timeout. Must be above raft.election-timeout-min.
 # Too small: split votes
-# Too large: longer gaps when a leader dies
+# Too large: longer outages when a leader fails
 # Value: a duration such as 300ms or 5s, 200ms to 1m
 # Environment: RINGKV_RAFT_ELECTION_TIMEOUT_MAX
 #raft.election-timeout-max: 1s
 
 # ---- disk ----
 
-# A replica is not opened with less free disk space than this.
+# Minimum free disk space for opening a replica.
 # Too small: the disk fills up while a replica is rebuilt
-# Too large: replicas stay closed although there is room
+# Too large: replicas stay closed although there is enough space
 # Value: a size such as 64KiB or 4MiB, 0B to 1TiB
 # Environment: RINGKV_DISK_FREE_SPACE_MIN
 #disk.free-space-min: 64MiB
 
 # ---- batch ----
 
-# Longest time a write waits for others to share a log entry with. It only waits for those expected,
-# and never longer than the last entry took.
-# Too small: more, smaller entries: less throughput
-# Too large: more latency for writes
+# Maximum time that a write waits to share a log entry with other writes. It waits only if more
+# writes are expected, and never longer than the previous entry took.
+# Too small: more and smaller entries, so lower throughput
+# Too large: higher write latency
 # Value: a duration such as 300ms or 5s, 0s to 100ms
 # Environment: RINGKV_BATCH_LINGER
 #batch.linger: 2ms
 
-# Most operations in one log entry.
-# Too small: more entries: less throughput
-# Too large: longer apply of one entry, during which reads of the shard wait
+# Maximum number of operations in one log entry.
+# Too small: more entries, so lower throughput
+# Too large: an entry takes longer to apply, and reads of the shard wait meanwhile
 # Value: a whole number, 1 to 4096; in operations
 # Environment: RINGKV_BATCH_ENTRY_OPERATIONS_MAX
 #batch.entry-operations-max: 1024
 
-# A log entry is closed before it grows beyond this, unless one operation alone is larger.
-# Too small: more entries: less throughput
+# Maximum size of a log entry, unless a single operation is larger.
+# Too small: more entries, so lower throughput
 # Too large: long pauses on slow links
 # Value: a size such as 64KiB or 4MiB, 4KiB to 2MiB
 # Environment: RINGKV_BATCH_ENTRY_BYTES_MAX
 #batch.entry-bytes-max: 512KiB
 
-# Most writes that wait for one shard; more are refused with SHARD_QUEUE_FULL.
-# Too small: refusals at short bursts
-# Too large: long waits before a refusal
+# Maximum number of queued writes per shard. Further writes are rejected with SHARD_QUEUE_FULL.
+# Too small: short bursts are rejected
+# Too large: long queueing delays before writes are rejected
 # Value: a whole number, 1 to 1048576; in operations
 # Environment: RINGKV_BATCH_QUEUE_OPERATIONS_MAX
 #batch.queue-operations-max: 16384
 
-# Most bytes of writes that wait for one shard.
-# Too small: refusals at short bursts
-# Too large: memory
+# Maximum total size of the queued writes per shard.
+# Too small: short bursts are rejected
+# Too large: higher memory use
 # Value: a size such as 64KiB or 4MiB, 4MiB to 1GiB
 # Environment: RINGKV_BATCH_QUEUE_BYTES_MAX
 #batch.queue-bytes-max: 32MiB
 
 # ---- frontend ----
 
-# Most batch streams of clients; more are refused with TOO_MANY_CONNECTIONS.
-# Too small: clients are turned away
-# Too large: memory
+# Maximum number of client batch streams. Further streams are rejected with TOO_MANY_CONNECTIONS.
+# Too small: clients are rejected
+# Too large: higher memory use
 # Value: a whole number, 1 to 65536; in streams
 # Environment: RINGKV_FRONTEND_STREAMS_MAX
 #frontend.streams-max: 4096
 
-# Bytes of unanswered requests a client may have on one stream.
-# Too small: clients wait although the server has room
-# Too large: one client can hold that much memory
+# Maximum total size of the unanswered requests on one client stream.
+# Too small: clients wait although the server has capacity
+# Too large: a single client can hold that much memory
 # Value: a size such as 64KiB or 4MiB, 4MiB to 256MiB
 # Environment: RINGKV_FRONTEND_STREAM_CREDIT
 #frontend.stream-credit: 8MiB
 
-# Bytes of results that may wait for one stream to take them. Its reads wait beyond that.
-# Too small: large pages are read one after the other
-# Too large: memory for each client that does not read
+# Maximum total size of the results that the client of one stream has not read yet. Beyond it,
+# further reads on that stream wait.
+# Too small: large scan pages are read one at a time
+# Too large: higher memory use for each client that does not read its results
 # Value: a size such as 64KiB or 4MiB, 1MiB to 1GiB
 # Environment: RINGKV_FRONTEND_STREAM_RESULTS
 #frontend.stream-results: 8MiB
 
-# Memory for unanswered requests of all clients together, and as much for results they have not
-# taken; an eighth of the heap at most. Beyond it requests get OVERLOADED.
+# Memory for the unanswered requests of all clients together, capped at an eighth of the heap.
+# Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for results that
+# clients have not read yet.
 # Too small: OVERLOADED under normal load
-# Too large: the heap must be larger by that much
+# Too large: the heap must be larger by that amount
 # Value: a size such as 64KiB or 4MiB, 8MiB to 64GiB
 # Environment: RINGKV_FRONTEND_REQUEST_BYTES_MAX
 #frontend.request-bytes-max: 128MiB
 
-# Each side of a stream says something at least this often. Clients turn away after 1 s of silence.
-# Too small: idle streams cost CPU
-# Too large: one late frame is taken for a dead server
+# Each side of a client stream sends a frame at least this often. A client switches to another
+# server after 1 s without a frame.
+# Too small: idle streams cost CPU time
+# Too large: one late frame makes the server look dead
 # Value: a duration such as 300ms or 5s, 50ms to 500ms
 # Environment: RINGKV_FRONTEND_HEARTBEAT
 #frontend.heartbeat: 300ms
 
-# A stream whose client says nothing, or takes nothing, for so long is closed.
-# Too small: clients are cut off by a pause
-# Too large: dead clients keep their memory
+# A stream is closed if its client sends nothing, or reads nothing, for this long.
+# Too small: a short pause disconnects a client
+# Too large: dead clients hold memory for longer
 # Value: a duration such as 300ms or 5s, 1s to 10m
 # Environment: RINGKV_FRONTEND_IDLE_TIMEOUT
 #frontend.idle-timeout: 10s
 
-# A read with a session token waits so long for this replica to become fresh enough; then another is
-# asked.
-# Too small: reads run from replica to replica
-# Too large: reads hang on a replica that is far behind
+# How long a read with a session token waits for this replica to catch up. After that, the client
+# tries another replica.
+# Too small: reads bounce from replica to replica
+# Too large: reads stall on a replica that is far behind
 # Value: a duration such as 300ms or 5s, 10ms to 10s
 # Environment: RINGKV_FRONTEND_REPLICA_WAIT
 #frontend.replica-wait: 200ms
 
-# How long a client is told to wait when it is refused because of too much work.
-# Too small: refused clients come back at once and cost CPU
-# Too large: the server idles after a burst
+# How long a client is told to wait after a request is rejected because of overload.
+# Too small: rejected clients retry at once and cost CPU time
+# Too large: the server is idle after a burst
 # Value: a duration such as 300ms or 5s, 1ms to 10s
 # Environment: RINGKV_FRONTEND_RETRY_AFTER
 #frontend.retry-after: 20ms
 
-# How often requests that wait are looked at for the end of their time limit.
-# Too small: CPU
-# Too large: answers to expired requests come late
+# How often waiting requests are checked for an expired deadline.
+# Too small: higher CPU use
+# Too large: expired requests are answered late
 # Value: a duration such as 300ms or 5s, 10ms to 5s
 # Environment: RINGKV_FRONTEND_EXPIRY_INTERVAL
 #frontend.expiry-interval: 50ms
 
 # ---- barrier ----
 
-# When the servers that are asked to confirm reads have not answered by then, others are asked too.
-# Too small: more questions than needed
-# Too large: reads wait for a slow server though another could answer
+# If the servers that are asked to confirm leadership for reads have not replied within this time,
+# further servers are asked.
+# Too small: unnecessary requests
+# Too large: reads wait for a slow server although another could reply
 # Value: a duration such as 300ms or 5s, 1ms to 10s
 # Environment: RINGKV_BARRIER_HEDGE
 #barrier.hedge: 8ms
 
-# A read that no majority has confirmed by then is refused. Above barrier.hedge.
-# Too small: reads are refused on a busy machine
-# Too large: reads at a leader that was cut off fail late
+# A read is rejected if no majority has confirmed the leadership within this time. Must be above
+# barrier.hedge.
+# Too small: reads are rejected on a busy machine
+# Too large: reads at a partitioned leader fail late
 # Value: a duration such as 300ms or 5s, 10ms to 1m
 # Environment: RINGKV_BARRIER_TIMEOUT
 #barrier.timeout: 800ms
 
-# A leader that could confirm nothing for so long, though reads wait, steps down.
-# Too small: leaders step down because of a pause
-# Too large: reads of its shards fail for longer
+# A leader steps down if reads are waiting and it cannot confirm its leadership for this long.
+# Too small: a short pause makes leaders step down
+# Too large: reads of the affected shards fail for longer
 # Value: a duration such as 300ms or 5s, 100ms to 5m
 # Environment: RINGKV_BARRIER_DEPOSE_AFTER
 #barrier.depose-after: 1s
 
-# Most reads that may wait for confirmation; more are refused with OVERLOADED.
-# Too small: refusals under load
-# Too large: long waits before a refusal
+# Maximum number of reads that wait for a leadership confirmation. Further reads are rejected with
+# OVERLOADED.
+# Too small: reads are rejected under load
+# Too large: long queueing delays before reads are rejected
 # Value: a whole number, 1 to 10000000; in reads
 # Environment: RINGKV_BARRIER_READS_MAX
 #barrier.reads-max: 65536
 
 # ---- stale-reads ----
 
-# How often each replica proves how fresh it is, which stale reads tell their clients.
-# Too small: a question to the leader per replica and interval, on idle servers too
-# Too large: larger ages are told
+# How often each replica checks with its leader how up to date it is. Stale reads report the
+# resulting staleness to the client.
+# Too small: one request to the leader per replica and interval, even on idle servers
+# Too large: stale reads report a higher staleness
 # Value: a duration such as 300ms or 5s, 100ms to 1m
 # Environment: RINGKV_STALE_READS_FRESHNESS
 #stale-reads.freshness: 1s
 
 # ---- snapshot ----
 
-# A replica takes a snapshot after about so many log entries: more if its state is large, fewer if
-# all logs together fill the heap, and a 32nd of them if its state is smaller than those entries.
-# Too small: snapshots are written all the time
+# A replica takes a snapshot after about this many log entries. The threshold is higher if its state
+# is large, lower if all logs together fill the heap, and 1/32 of this value if its state is smaller
+# than those entries.
+# Too small: snapshots are written constantly
 # Too large: a restart replays a long log
 # Value: a whole number, 100 to 100000000; in entries
 # Environment: RINGKV_SNAPSHOT_ENTRIES
 #snapshot.entries: 100000
 
-# A replica takes a snapshot after about so many bytes of log: more if its state is large.
-# Too small: snapshots are written all the time
-# Too large: the log takes disk space, and a restart replays it
+# A replica takes a snapshot after about this much log. The threshold is higher if its state is
+# large.
+# Too small: snapshots are written constantly
+# Too large: the log takes more disk space, and a restart replays more of it
 # Value: a size such as 64KiB or 4MiB, 1MiB to 1TiB
 # Environment: RINGKV_SNAPSHOT_LOG_SIZE
 #snapshot.log-size: 64MiB
 
-# A replica in which anything happened takes a snapshot about this often, a leader a quarter later.
-# Too small: quiet replicas write snapshots all the time
-# Too large: quiet replicas keep old logs
+# A replica that has new log entries takes a snapshot about this often. A leader waits a quarter
+# longer.
+# Too small: mostly idle replicas write snapshots constantly
+# Too large: mostly idle replicas keep old logs
 # Value: a duration such as 300ms or 5s, 10s to 30d
 # Environment: RINGKV_SNAPSHOT_AGE
 #snapshot.age: 1h
 
-# Most bytes per second that this server sends of snapshots: replicas that move to other servers, or
-# have fallen far behind.
-# Too small: moves and repairs take long
-# Too large: moves and repairs slow down the requests of clients meanwhile
+# Maximum total bytes per second at which this server sends snapshots, to replicas that are moving
+# to another server or have fallen far behind.
+# Too small: moves and repairs are slow
+# Too large: moves and repairs slow down client requests
 # Value: a size such as 64KiB or 4MiB, 1MiB to 16GiB
 # Environment: RINGKV_SNAPSHOT_TRANSFER_RATE
 #snapshot.transfer-rate: 32MiB
 
 # ---- disk ----
 
-# From so much used space of the disk on, by whomever, writes that need space are refused with
-# READ_ONLY; deletes and reads go on. They are taken again 2 percent below. 100 = never.
-# Too small: space is left unused
-# Too large: a log that cannot be written ends the process
+# Disk usage, counting the files of all programs, at which writes that need space are rejected with
+# READ_ONLY. Deletes and reads continue. Writes are accepted again 2 percentage points below it. 100
+# disables the limit.
+# Too small: disk space stays unused
+# Too large: the disk fills up, and a failed log write ends the process
 # Value: a whole number, 1 to 100; in percent
 # Environment: RINGKV_DISK_READ_ONLY
 #disk.read-only: 90
 
-# With so much free space a disk is never too full, whatever its size; 0 = the percentage alone
-# decides.
-# Too small: large disks count as full early
-# Too large: snapshots and repairs may find no room
+# A disk with this much free space never counts as full, whatever its size. With 0, only the
+# percentage decides.
+# Too small: snapshots and repairs may run out of space
+# Too large: large disks count as full early
 # Value: a size such as 64KiB or 4MiB, 0B to 64TiB
 # Environment: RINGKV_DISK_ENOUGH_FREE
 #disk.enough-free: 20GiB
 
 # ---- manager ----
 
-# Time between two reports to the manager; well below its suspect-after.
-# Too small: the manager is busy listening
-# Too large: the server is suspected without reason
+# Interval between heartbeats to the manager. Keep it well below the manager's suspect-after.
+# Too small: higher load on the manager
+# Too large: a healthy server is marked SUSPECT
 # Value: a duration such as 300ms or 5s, 50ms to 10s
 # Environment: RINGKV_MANAGER_HEARTBEAT
 #manager.heartbeat: 500ms
 
 # ---- probe ----
 
-# How many other servers this one asks whether they are there, to tell the manager; 0 for none.
-# Too small: a broken link between a server and the manager is taken for a death
-# Too large: work without effect
+# Number of other servers that this server probes. It reports their reachability to the manager. 0
+# disables probing.
+# Too small: a broken link between a server and the manager is mistaken for a server failure
+# Too large: unnecessary traffic
 # Value: a whole number, 0 to 16; in servers
 # Environment: RINGKV_PROBE_TARGETS
 #probe.targets: 3
 
-# How often it asks each of them; well below the manager's suspect-after.
-# Too small: work without effect
-# Too large: silence is noticed late
+# Interval between probes of each target. Keep it well below the manager's suspect-after.
+# Too small: unnecessary traffic
+# Too large: unresponsive servers are detected late
 # Value: a duration such as 300ms or 5s, 100ms to 1m
 # Environment: RINGKV_PROBE_PERIOD
 #probe.period: 1s
 
-# An answer that takes longer is none.
-# Too small: every pause counts as silence
-# Too large: silence is noticed late
+# A probe fails if its reply takes longer than this.
+# Too small: short pauses count as failures
+# Too large: unresponsive servers are detected late
 # Value: a duration such as 300ms or 5s, 50ms to 1m
 # Environment: RINGKV_PROBE_TIMEOUT
 #probe.timeout: 1s
 
 # ---- general ----
 
-# How long handing leadership away may take when the process stops in good order.
-# Too small: clients notice the stop
-# Too large: the stop takes long when no other replica can lead
+# Maximum time for transferring leadership during a graceful shutdown.
+# Too small: clients notice the shutdown
+# Too large: the shutdown is slow when no other replica can lead
 # Value: a duration such as 300ms or 5s, 0s to 5m
 # Environment: RINGKV_STOP_TIMEOUT
 #stop-timeout: 5s
 
-# Threads for all connections. One coalesces best; more only where one is saturated.
+# Number of network threads for all connections. One thread batches best; add more only if it is
+# saturated.
 # Value: a whole number, 1 to 64; in threads
 # Environment: RINGKV_EVENT_LOOP_THREADS
 #event-loop-threads: 1
 
-# Holds another text after each start of the host. After a crash it tells whether only this process
-# died, or the host with all that was not written through. Without such a file the latter is
-# assumed; one that stays the same over a crash of the host is not safe.
+# File whose content changes at every boot of the host. After a crash it shows whether only this
+# process died, or the host went down and lost data that was not fsynced. If the file is missing, a
+# host crash is assumed. A file that stays the same across a host crash is unsafe.
 # Value: a path
 # Environment: RINGKV_BOOT_ID_FILE
 #boot-id-file: /proc/sys/kernel/random/boot_id

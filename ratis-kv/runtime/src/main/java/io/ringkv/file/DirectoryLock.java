@@ -14,8 +14,8 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The right of one process to use a directory: a lock on the file {@code lock} in it, which the system releases when the
- * process ends, however it ends. The file says which process holds it.
+ * An exclusive lock on a directory, held as an OS lock on the file {@code lock} in it. The OS releases the lock when
+ * the process ends, however it ends. The file contains the holder's process id.
  *
  * <p>Thread-safe.
  */
@@ -23,8 +23,9 @@ public final class DirectoryLock implements AutoCloseable {
     private static final String FILE = "lock";
 
     /**
-     * What this JVM holds. Asking the system is not enough: POSIX drops all locks a process has on a file as soon as it
-     * closes any descriptor of that file, so a refused second attempt inside one JVM would end the first one's lock.
+     * The directories that this JVM has locked. The OS lock alone is not enough: POSIX drops all locks that a process
+     * has on a file when it closes any descriptor of that file, so a failed second attempt in the same JVM would
+     * release the first lock.
      */
     private static final Set<Path> HELD_HERE = new HashSet<>();
 
@@ -74,7 +75,7 @@ public final class DirectoryLock implements AutoCloseable {
         return Long.toString(ProcessHandle.current().pid());
     }
 
-    /** Not to be called for what this JVM holds: closing the file would end the lock. */
+    /** Must not be called for a lock that this JVM holds: closing the file would release the lock. */
     private static String holder(Path path) {
         try {
             return Files.readString(path, StandardCharsets.US_ASCII).strip();
@@ -91,7 +92,7 @@ public final class DirectoryLock implements AutoCloseable {
                 .build();
     }
 
-    /** Gives the directory free. */
+    /** Releases the lock. */
     @Override
     public void close() throws IOException {
         synchronized (HELD_HERE) {

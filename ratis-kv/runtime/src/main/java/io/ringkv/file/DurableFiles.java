@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * File operations that survive a loss of power: a file is durable only when its bytes <em>and</em> the directory entry
- * that names it have been forced.
+ * File operations that survive a power failure. A file is durable only when its content <em>and</em> its directory
+ * entry have been fsynced ("forced").
  */
 public final class DurableFiles {
     private static final int COPIED_AT_ONCE = 256 * 1024;
@@ -44,7 +44,7 @@ public final class DurableFiles {
         publish(temporary, file);
     }
 
-    /** Gives a written and forced file its name in the same directory, replacing what has it, and makes that durable. */
+    /** Atomically and durably renames an fsynced file within its directory, replacing any file of that name. */
     public static void publish(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
         forceDirectory(parentOf(file));
@@ -57,7 +57,7 @@ public final class DurableFiles {
         }
     }
 
-    /** Makes a directory and all that lead to it, and their entries durable. */
+    /** Creates a directory and any missing parents, durably. */
     public static void createDirectories(Path directory) throws IOException {
         if (Files.isDirectory(directory)) {
             return;
@@ -84,9 +84,9 @@ public final class DurableFiles {
     }
 
     /**
-     * Writes all bytes of a file once more, and forces them. A force alone may do nothing after one that failed: the system takes
-     * pages for written then that never got to the disk, and gives them to whoever reads them, until the power fails (Rebello et al.,
-     * Can Applications Recover from fsync Failures?, USENIX ATC 2020).
+     * Rewrites all bytes of a file and fsyncs it. After a failed fsync, another fsync alone may do nothing: the kernel
+     * marks the pages as clean although they never reached the disk, and serves reads from them until power fails
+     * (Rebello et al., Can Applications Recover from fsync Failures?, USENIX ATC 2020).
      */
     public static void writeAgain(Path file) throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE)) {

@@ -4,21 +4,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Tells runs of the host's operating system apart: what was written but not forced is lost only between two of them. */
+/** Identifies the current boot of the host. Data that was written but not fsynced can be lost only across a reboot. */
 @FunctionalInterface
 public interface BootIdSource {
-    /** Where Linux tells it. */
+    /** The file in which Linux exposes the boot id. */
     Path LINUX_FILE = Path.of("/proc/sys/kernel/random/boot_id");
 
-    /** A text that is the same as long as the operating system runs, and never again; empty when it cannot be known. */
+    /** Returns a value that is unique to the current boot, or an empty string if it is unknown. */
     String bootId();
 
-    /** The one of the Linux kernel; empty elsewhere. */
+    /** The boot id of the Linux kernel; empty on other systems. */
     static BootIdSource system() {
         return of(LINUX_FILE);
     }
 
-    /** What a file says; empty if it cannot be read. */
+    /** Reads the boot id from a file; empty if the file cannot be read. */
     static BootIdSource of(Path source) {
         return () -> {
             try {

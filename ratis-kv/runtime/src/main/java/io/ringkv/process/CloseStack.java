@@ -5,20 +5,20 @@ import java.util.Deque;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What has been started so far, to be closed in reverse order, each whatever becomes of the others. Used by one thread. */
+/** Closes resources in the reverse order of their registration, continuing after failures. Not thread-safe. */
 public final class CloseStack implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(CloseStack.class);
 
     private final Deque<AutoCloseable> open = new ArrayDeque<>();
 
-    /** Closes this, too, and before all that was added earlier. */
+    /** Registers a resource, to be closed before all that were added earlier. */
     public <T extends AutoCloseable> T add(T started) {
         open.push(started);
         return started;
     }
 
-    /** Closes everything; what fails is logged. */
+    /** Closes all resources and logs any failures. */
     @Override
     public void close() {
         while (!open.isEmpty()) {

@@ -22,8 +22,8 @@ import java.util.stream.Stream;
  * run.json    process id and addresses, while the process runs
  * </pre>
  *
- * and what the kind of process keeps besides. A directory without identity is a new process' only if it is empty: data whose
- * identity was lost must not come back under another one. Written by one thread at a time; read by any.
+ * and the files specific to a server or manager. A directory without an identity is accepted only if it is empty,
+ * because data whose identity was lost must not return under a new one. Written by one thread at a time; read by any.
  *
  * @param <I> the identity
  */
@@ -31,7 +31,7 @@ public final class DataDirectory<I> implements AutoCloseable {
 
     private static final String IDENTITY = "identity";
 
-    /** What an identity may be missing beside: it is made right after the lock, and before anything else. */
+    /** The only files allowed in a directory without an identity, which is written right after the lock is taken. */
     private static final List<String> BEFORE_IDENTITY = List.of("lock", IDENTITY, IDENTITY + ".new");
 
     private final Path path;
@@ -47,9 +47,9 @@ public final class DataDirectory<I> implements AutoCloseable {
     }
 
     /**
-     * Opens a directory; one that is missing or empty becomes that of a new process.
+     * Opens and locks a directory. A missing or empty directory gets a new identity.
      *
-     * @param fresh mints the identity of a new process
+     * @param fresh creates the identity of a new process
      * @throws RingKvException {@code DATA_DIRECTORY_LOCKED}, {@code DATA_DIRECTORY_FOREIGN} or {@code
      *     DATA_DIRECTORY_UNREADABLE}
      */
@@ -60,19 +60,19 @@ public final class DataDirectory<I> implements AutoCloseable {
             refuseForeign(path, format);
             DirectoryLock lock = DirectoryLock.take(path);
             try {
-                return new DataDirectory<>(path, format, lock, readOrMint(path, format, fresh));
+                return new DataDirectory<>(path, format, lock, readOrCreate(path, format, fresh));
             } catch (IOException | RuntimeException e) {
                 lock.close();
                 throw e;
             }
         } catch (FileAlreadyExistsException e) {
-            throw foreign(path, format, "A file is in its place: " + e.getFile());
+            throw foreign(path, format, "A file exists where a directory is expected: " + e.getFile());
         } catch (IOException e) {
             throw unreadable(path, e);
         }
     }
 
-    /** Looked at before the lock is taken, so that nothing is written into a directory of somebody else. */
+    /** Runs before the lock is taken, so that nothing is written into a directory that belongs to something else. */
     private static void refuseForeign(Path path, IdentityFormat<?> format) throws IOException {
         if (Files.exists(path.resolve(IDENTITY))) {
             return;
@@ -83,12 +83,15 @@ public final class DataDirectory<I> implements AutoCloseable {
                     .sorted()
                     .findFirst()
                     .ifPresent(name -> {
-                        throw foreign(path, format, "It holds \"" + name + "\", but no identity of a " + format.kind());
+                        throw foreign(
+                                path,
+                                format,
+                                "It contains \"" + name + "\", but no " + format.kind() + " identity file");
                     });
         }
     }
 
-    private static <I> I readOrMint(Path path, IdentityFormat<I> format, Supplier<I> fresh) throws IOException {
+    private static <I> I readOrCreate(Path path, IdentityFormat<I> format, Supplier<I> fresh) throws IOException {
         Path file = path.resolve(IDENTITY);
         if (Files.exists(file)) {
             return read(path, file, format);
@@ -99,17 +102,17 @@ public final class DataDirectory<I> implements AutoCloseable {
     }
 
     private static <I> I read(Path path, Path file, IdentityFormat<I> format) throws IOException {
-        // Bytes that are no text do not end the reading; the checksum finds them.
+        // Invalid UTF-8 is not an error here; the checksum detects it.
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         if (!IdentityText.isOf(format.kind(), text)) {
-            throw foreign(path, format, "Its file \"" + IDENTITY + "\" is of something else");
+            throw foreign(path, format, "Its file \"" + IDENTITY + "\" was not written by a " + format.kind());
         }
         try {
             return format.read(IdentityText.read(text));
         } catch (IllegalArgumentException e) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                     .sentence("The identity of the " + format.kind() + " in " + path + " cannot be read")
-                    .reason("Of the file \"" + IDENTITY + "\", " + e.getMessage())
+                    .reason("The file \"" + IDENTITY + "\" is invalid: " + e.getMessage())
                     .advice("Restore the file, or start a new " + format.kind()
                             + " with an empty directory and remove this one")
                     .detail("directory", path)
@@ -124,9 +127,9 @@ public final class DataDirectory<I> implements AutoCloseable {
 
     private static RingKvException foreign(Path path, IdentityFormat<?> format, String reason) {
         return RingKvException.builder(ErrorCode.DATA_DIRECTORY_FOREIGN)
-                .sentence("The data directory " + path + " is not that of a " + format.kind())
+                .sentence("The data directory " + path + " does not belong to a " + format.kind())
                 .reason(reason)
-                .advice("Give the right directory, or an empty one to start a new " + format.kind())
+                .advice("Specify the correct directory, or an empty one to start a new " + format.kind())
                 .detail("directory", path)
                 .build();
     }
@@ -137,7 +140,7 @@ public final class DataDirectory<I> implements AutoCloseable {
     }
 
     /**
-     * Checks the configured label: one that differs most likely means that the directory is another process'.
+     * Checks the configured label. A mismatch most likely means that the directory belongs to another process.
      *
      * @param registered the label the process is known by, empty if it is not known yet
      * @param configured the wanted label, empty if any will do
@@ -146,14 +149,14 @@ public final class DataDirectory<I> implements AutoCloseable {
     public void checkLabel(String registered, String configured) {
         if (!registered.isEmpty() && !configured.isEmpty() && !registered.equals(configured)) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_FOREIGN)
-                    .sentence("The data directory " + path + " is that of " + format.kind() + " " + registered
-                            + ", and the label is set to " + configured)
-                    .advice("Give the directory of " + configured + ", or leave the label as it was")
+                    .sentence("The data directory " + path + " belongs to " + format.kind() + " " + registered
+                            + ", but the label is set to " + configured)
+                    .advice("Specify the directory of " + configured + ", or restore the previous label")
                     .build();
         }
     }
 
-    /** Where it is, absolute. */
+    /** The absolute path of the directory. */
     public Path path() {
         return path;
     }
@@ -163,7 +166,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         return path.resolve(name);
     }
 
-    /** Who the process is. */
+    /** The identity of the process. */
     public I identity() {
         return identity;
     }
@@ -185,7 +188,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         identity = newer;
     }
 
-    /** Gives the directory free for others. */
+    /** Releases the lock on the directory. */
     @Override
     public void close() {
         try {

@@ -1,7 +1,7 @@
 package io.ringkv.process;
 
 /**
- * How one kind of process writes down who it is. Stateless.
+ * Converts the identity of a server or manager to and from the lines of its identity file. Stateless.
  *
  * @param <I> the identity
  */
@@ -10,13 +10,13 @@ public interface IdentityFormat<I> {
     /** The kind in one word, which tells its directories from those of other kinds: {@code server}, {@code manager}. */
     String kind();
 
-    /** An identity, in lines. */
+    /** Encodes an identity. */
     IdentityLines write(I identity);
 
     /**
-     * The identity that was written as these lines.
+     * Decodes an identity.
      *
-     * @throws IllegalArgumentException saying what is wrong with them
+     * @throws IllegalArgumentException if the lines are invalid; the message says why
      */
     I read(IdentityLines lines);
 }

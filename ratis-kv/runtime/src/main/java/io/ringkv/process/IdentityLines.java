@@ -6,13 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an identity says, key by key, in the order in which it is written.
+ * The key-value pairs of an identity file, in the order in which they are written.
  *
  * @param values without line ends
  */
 public record IdentityLines(Map<String, String> values) {
 
-    /** Nothing yet. */
+    /** No lines. */
     public static final IdentityLines NONE = new IdentityLines(Map.of());
 
     /** Keeps a copy, in the same order. */
@@ -20,7 +20,7 @@ public record IdentityLines(Map<String, String> values) {
         values = Collections.unmodifiableMap(new LinkedHashMap<>(values));
     }
 
-    /** The same and one line more. */
+    /** Returns a copy with one more line. */
     public IdentityLines with(String key, String value) {
         Map<String, String> longer = new LinkedHashMap<>(values);
         longer.put(key, value);
@@ -40,7 +40,7 @@ public record IdentityLines(Map<String, String> values) {
     public String required(String key) {
         String value = values.get(key);
         if (value == null) {
-            throw new IllegalArgumentException("there is no \"" + key + "\"");
+            throw new IllegalArgumentException("the key \"" + key + "\" is missing");
         }
         return value;
     }

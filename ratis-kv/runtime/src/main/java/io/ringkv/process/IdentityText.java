@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
- * An identity as text: lines {@code key: value}, readable by people, closed by a checksum over all lines before. Format 1.
+ * Encodes and decodes the identity file, format 1: human-readable {@code key: value} lines, followed by a checksum over
+ * all preceding lines.
  */
 final class IdentityText {
 
@@ -48,7 +49,7 @@ final class IdentityText {
         if (checksumAt == 0
                 || !text.endsWith("\n")
                 || !checksum(text.substring(0, checksumAt)).equals(lines.find(CHECKSUM))) {
-            throw new IllegalArgumentException("the checksum is wrong: it was cut, damaged or edited");
+            throw new IllegalArgumentException("the checksum is wrong, so the file was truncated, damaged or edited");
         }
         String format = lines.required(FORMAT_KEY);
         if (!Integer.toString(FORMAT).equals(format)) {

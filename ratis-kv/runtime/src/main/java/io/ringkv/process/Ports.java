@@ -6,11 +6,11 @@ import io.ringkv.rpc.support.HostPort;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ports to listen on; 0 is any free one.
+ * The ports that a process listens on; 0 means any free port.
  *
- * @param client door of clients
- * @param peer door of servers
- * @param raft Raft
+ * @param client the port for clients
+ * @param peer the port for servers and managers
+ * @param raft the Raft port
  */
 public record Ports(int client, int peer, int raft) {
 
@@ -23,14 +23,14 @@ public record Ports(int client, int peer, int raft) {
     }
 
     /**
-     * These ports; where any free one will do, the one the process is known by.
+     * Returns these ports, with each 0 replaced by the port that the process has registered in the cluster.
      *
-     * @param host the host it is configured to be reached under
-     * @param who what to call the process in a message, such as {@code Server s1}
-     * @param known how others know it; null if they do not yet
-     * @param advice what else can be done than to configure the old address
-     * @throws RingKvException {@code ADDRESS_CHANGED} if it is known by other addresses than are configured: Raft compares
-     *     members by id only and would go on sending to the old address for ever
+     * @param host the configured advertised host
+     * @param who the name of the process in messages, such as {@code Server s1}
+     * @param known the registered addresses; null if the process has not joined yet
+     * @param advice an alternative to configuring the old address, appended to the advice
+     * @throws RingKvException {@code ADDRESS_CHANGED} if the configured addresses differ from the registered ones.
+     *     Ratis compares members by id only and would keep sending to the old address
      */
     public Ports keeping(String host, String who, @Nullable ProcessAddresses known, String advice) {
         if (known == null) {
@@ -42,13 +42,13 @@ public record Ports(int client, int peer, int raft) {
                 keep("Raft", host, raft, who, known.raft(), advice));
     }
 
-    private static int keep(String door, String host, int port, String who, String address, String advice) {
+    private static int keep(String kind, String host, int port, String who, String address, String advice) {
         HostPort known = HostPort.parse(address);
         if (!known.host().equals(host) || (port != 0 && port != known.port())) {
             throw RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
-                    .sentence(who + " is known by the " + door + " address " + known + " and is now configured with "
-                            + new HostPort(host, port))
-                    .reason("Others find it by the addresses it joined with")
+                    .sentence(who + " is registered with the " + kind + " address " + known
+                            + " but is now configured with " + new HostPort(host, port))
+                    .reason("Other processes reach it at the addresses with which it joined")
                     .advice("Configure the old address" + advice)
                     .build();
         }

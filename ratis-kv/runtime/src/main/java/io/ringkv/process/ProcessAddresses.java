@@ -3,11 +3,11 @@ package io.ringkv.process;
 import java.util.Objects;
 
 /**
- * Where others reach a process, as advertised: {@code HOST:PORT} each.
+ * The advertised addresses of a process, each as {@code HOST:PORT}.
  *
- * @param client door of clients
- * @param peer door of servers
- * @param raft Raft
+ * @param client the address for clients
+ * @param peer the address for servers and managers
+ * @param raft the Raft address
  */
 public record ProcessAddresses(String client, String peer, String raft) {
 

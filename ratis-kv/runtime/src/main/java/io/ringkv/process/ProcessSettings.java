@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 
-/** Settings that every process has, with the same meaning and the same values, and what must hold between them. */
+/** The settings that servers and managers share, and checks of their consistency. */
 public final class ProcessSettings {
 
     /** Address to listen on. */
@@ -19,31 +19,34 @@ public final class ProcessSettings {
             "listen-host",
             SettingTypes.text(),
             "127.0.0.1",
-            "Address to listen on. There is no TLS yet: keep to networks you trust.");
+            "Address to listen on. Connections are not encrypted (there is no TLS), so use only"
+                    + " trusted networks.");
 
     /** Lower bound of the election timeout. */
     public static final Setting<Duration> ELECTION_TIMEOUT_MIN = Setting.of(
                     "raft.election-timeout-min",
                     SettingTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
                     Duration.ofMillis(500),
-                    "A member of a Raft group that hears no leader for so long may call an election; the time is drawn"
-                            + " between min and max.")
-            .withEffects("false elections under load or garbage collection", "longer gaps when a leader dies");
+                    "Lower bound of the election timeout, which is chosen at random between the two bounds. A"
+                            + " Raft member that hears from no leader for that long may start an election.")
+            .withEffects(
+                    "needless elections under load or during garbage collection", "longer outages when a leader fails");
 
     /** Upper bound of the election timeout. */
     public static final Setting<Duration> ELECTION_TIMEOUT_MAX = Setting.of(
                     "raft.election-timeout-max",
                     SettingTypes.duration(Duration.ofMillis(200), Duration.ofMinutes(1)),
                     Duration.ofMillis(1_000),
-                    "Upper bound of the election timeout; above the lower one.")
-            .withEffects("split votes", "longer gaps when a leader dies");
+                    "Upper bound of the election timeout. Must be above raft.election-timeout-min.")
+            .withEffects("split votes", "longer outages when a leader fails");
 
     /** Threads for connections. */
     public static final Setting<Integer> EVENT_LOOP_THREADS = Setting.of(
                     "event-loop-threads",
                     SettingTypes.integer(1, 64),
                     1,
-                    "Threads for all connections. One coalesces best; more only where one is saturated.")
+                    "Number of network threads for all connections. One thread batches best; add more only if"
+                            + " it is saturated.")
             .withUnit("threads");
 
     /** Source of the {@linkplain BootIdSource boot id}. */
@@ -51,9 +54,10 @@ public final class ProcessSettings {
             "boot-id-file",
             SettingTypes.path(),
             BootIdSource.LINUX_FILE,
-            "Holds another text after each start of the host. After a crash it tells whether only this process died, or"
-                    + " the host with all that was not written through. Without such a file the latter is assumed; one"
-                    + " that stays the same over a crash of the host is not safe.");
+            "File whose content changes at every boot of the host. After a crash it shows whether"
+                    + " only this process died, or the host went down and lost data that was not fsynced. If the"
+                    + " file is missing, a host crash is assumed. A file that stays the same across a host crash"
+                    + " is unsafe.");
 
     private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
@@ -80,10 +84,10 @@ public final class ProcessSettings {
     }
 
     /**
-     * Checks the host under which others are to reach a process that joins a cluster for the first time: they cannot if it
-     * means only this machine while the cluster is elsewhere. It would be in the books for good.
+     * Rejects a loopback host for a process that joins a remote cluster for the first time. The other members could not
+     * reach it, and the address would stay in the manager's replicated state permanently.
      *
-     * @param join where the cluster is; empty if there is none yet
+     * @param join the addresses of the cluster; empty if there is no cluster yet
      * @throws RingKvException {@code INVALID_CONFIG_VALUE}
      */
     public static void checkReachableFrom(List<HostPort> join, String kind, String host) {
@@ -93,15 +97,16 @@ public final class ProcessSettings {
                 .orElse(null);
         if (isLoopback(host) && elsewhere != null) {
             throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
-                    .sentence("The " + kind + " could be reached as " + host
-                            + " only, which is this machine to everybody, and is to join a cluster at " + elsewhere)
-                    .advice("Set listen-host, or advertise-host, to the address under which the others reach it")
+                    .sentence("The " + kind + " would advertise the loopback address " + host
+                            + ", which other machines cannot reach, but is configured to join a cluster at "
+                            + elsewhere)
+                    .advice("Set listen-host or advertise-host to an address that the other machines can reach")
                     .build();
         }
     }
 
     /**
-     * Checks the host under which others are to reach a process: they cannot if it means all interfaces.
+     * Rejects a wildcard address as the advertised host, because other processes cannot connect to it.
      *
      * @throws RingKvException {@code INVALID_CONFIG_VALUE}
      */
@@ -110,7 +115,7 @@ public final class ProcessSettings {
             throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                     .sentence(
                             "The " + kind + " listens on all interfaces (" + host + "), and advertise-host is not set")
-                    .advice("Set advertise-host to the host name under which others reach it")
+                    .advice("Set advertise-host to the host name at which other machines reach this one")
                     .build();
         }
     }

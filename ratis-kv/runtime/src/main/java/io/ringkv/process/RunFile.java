@@ -6,7 +6,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** {@code run.json} in the data directory: process id and the ports really listened on, for scripts. Gone after a stop. */
+/**
+ * Writes {@code run.json} in the data directory, from which scripts read the process id and the actual ports. The file
+ * is deleted on shutdown.
+ */
 public final class RunFile implements AutoCloseable {
 
     private static final String NAME = "run.json";

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The few threads of a process besides event loops and Raft. All are daemons. */
+/** Creates and stops the daemon threads that a process needs besides its event loops and Raft. */
 public final class Threads {
 
     private static final Logger LOG = LoggerFactory.getLogger(Threads.class);
@@ -27,24 +27,24 @@ public final class Threads {
         };
     }
 
-    /** One thread for tasks at certain times. */
+    /** Creates a single-threaded scheduler. */
     public static ScheduledThreadPoolExecutor timer(String name) {
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, named(name));
         timer.setRemoveOnCancelPolicy(true);
         return timer;
     }
 
-    /** Runs a task again and again, the first time after one interval. If it fails, it is run again all the same. */
+    /** Runs a task periodically, first after one interval. A failed run does not cancel later runs. */
     public static void repeat(ScheduledExecutorService timer, Runnable task, long everyMillis) {
         var unused = timer.scheduleWithFixedDelay(
                 guarded(task, LOG, "event=periodic-task-failed"), everyMillis, everyMillis, TimeUnit.MILLISECONDS);
     }
 
     /**
-     * The same task, which logs what it throws. That would end its repetition, also when there is no memory outside of the heap for a
-     * moment, after which a process lives on.
+     * Wraps a task so that anything it throws is logged. An uncaught throwable would cancel a periodic task, including
+     * a temporary lack of direct memory, which the process survives.
      *
-     * @param message what the log says of it
+     * @param message the log message for a failure
      */
     public static Runnable guarded(Runnable task, Logger log, String message) {
         return () -> {

@@ -1,4 +1,4 @@
-/** What servers and managers share as processes: a data directory with an identity in it, ports, doors, start and stop. */
+/** Process infrastructure shared by servers and managers: data directory, identity, ports, threads and shutdown. */
 @NullMarked
 package io.ringkv.process;
 

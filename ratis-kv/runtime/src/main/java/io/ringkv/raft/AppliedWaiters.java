@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Whoever waits for a log to be applied up to an index. Each waiter runs exactly once: its action when the index is
- * reached, or its other action when the replica closes or fails first.
+ * Callbacks that wait until the log is applied up to an index. Each waiter runs exactly once: its action when the index
+ * is reached, or its close action if the replica closes or fails first.
  *
- * <p>Threading: all methods from any thread; waiters run on the thread that calls {@link #advance} or {@link #tellStopped}, or
+ * <p>Threading: all methods from any thread; waiters run on the thread that calls {@link #advance} or {@link #failWaiters}, or
  * on the registering one when there is nothing to wait for, never under a lock of this class.
  *
  * <p>Invariant: a waiter for index i that returned from {@link #await} before {@code advance(i)} was called is run by
@@ -63,22 +63,25 @@ final class AppliedWaiters {
         }
     }
 
-    /** Nothing more will be applied: whoever comes later for more is told so at once. {@link #tellStopped} tells the others. */
+    /**
+     * Marks that nothing more will be applied, so that new waiters fail at once. {@link #failWaiters} fails the
+     * existing ones.
+     */
     void stop() {
         synchronized (lock) {
             stopped = true;
         }
     }
 
-    /** Goes on after {@link #stop}. */
-    void goOn() {
+    /** Accepts waiters again after {@link #stop}. */
+    void resume() {
         synchronized (lock) {
             stopped = false;
         }
     }
 
-    /** Runs the other action of all who wait, unless it went on meanwhile. */
-    void tellStopped() {
+    /** Runs the close action of all waiters, unless {@link #resume} was called meanwhile. */
+    void failWaiters() {
         List<Waiter> rest;
         synchronized (lock) {
             if (!stopped) {
@@ -91,10 +94,10 @@ final class AppliedWaiters {
         rest.forEach(waiter -> waiter.closed().run());
     }
 
-    /** {@link #stop} and {@link #tellStopped}. */
+    /** {@link #stop} and {@link #failWaiters}. */
     void close() {
         stop();
-        tellStopped();
+        failWaiters();
     }
 
     int waiting() {

@@ -4,7 +4,7 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * What the division of a group says of itself at one moment.
+ * The Raft state of a division (Ratis' term for one member of one group) at one moment.
  *
  * <p>Read in this order, which the read barrier relies on: division; term; life cycle; role and readiness; term again
  * ({@code settled}: it was still the same); commit index; voters. A division that was taken away meanwhile is no longer
@@ -12,8 +12,8 @@ import java.util.Set;
  *
  * @param running the life cycle is RUNNING. The role is not enough: a closed division still calls itself leader
  *     (Ratis: {@code RoleInfo} is not reset by {@code RaftServerImpl#close})
- * @param lifeCycle name of the life cycle, for people
- * @param role name of the role, for people
+ * @param lifeCycle human-readable name of the life cycle
+ * @param role human-readable name of the role
  * @param term current term
  * @param leader it believes that it leads in that term
  * @param ready it has applied the first entry of that term
@@ -48,7 +48,7 @@ public record DivisionState(
         previousVoters = Set.copyOf(previousVoters);
     }
 
-    /** One whose log is not open. */
+    /** The state of a division whose log is not open. */
     static DivisionState withoutLog(
             String lifeCycle, String role, long term, boolean leader, boolean ready, boolean settled) {
         return new DivisionState(false, lifeCycle, role, term, leader, ready, settled, -1, Set.of(), Set.of(), -1, 0);

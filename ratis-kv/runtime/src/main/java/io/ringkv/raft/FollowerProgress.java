@@ -1,7 +1,7 @@
 package io.ringkv.raft;
 
 /**
- * How far a leader knows a follower to be.
+ * The replication progress of a follower, as its leader knows it.
  *
  * @param id the follower
  * @param matchIndex last index known to be in its log

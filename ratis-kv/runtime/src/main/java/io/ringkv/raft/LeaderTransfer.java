@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands the leadership of a division over, or gives it up. Thread-safe.
+ * Transfers the leadership of a division, or steps down. Thread-safe.
  *
- * <p>While a transfer is under way Ratis refuses proposals. When it finds at once that the successor cannot be reached it says
- * so, but goes on refusing until the next election (Ratis: {@code TransferLeadership#start}): the group would be led and take no
- * writes. So the leader steps down then.
+ * <p>Ratis rejects proposals during a transfer. If it finds at once that the successor is unreachable, it reports the
+ * failure but keeps rejecting proposals until the next election (Ratis: {@code TransferLeadership#start}). The group
+ * would have a leader and accept no writes, so in that case the leader steps down.
  */
 final class LeaderTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfer.class);

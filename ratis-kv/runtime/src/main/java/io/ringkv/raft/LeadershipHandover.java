@@ -14,13 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Hands leaderships to others, as before a process stops: each to the follower that has most of the log, and to the next if that one
- * does not take it, as while it replays its log. Thread-safe.
+ * Transfers the leadership of several groups away, for example before a shutdown. Each goes to the follower with the
+ * longest log, or to the next one if that follower declines, as it does while it replays its log. Thread-safe.
  */
 public final class LeadershipHandover {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
 
-    private static final long LEAST_PATIENCE_MILLIS = 1_000;
+    private static final long SILENCE_TIMEOUT_MIN_MILLIS = 1_000;
 
     private final NanoClock clock;
 
@@ -28,17 +28,18 @@ public final class LeadershipHandover {
     private final long mostSilentMillis;
 
     /**
-     * Makes one for the divisions of a node.
+     * Creates a handover for the divisions of a node.
      *
-     * @param clock measures the time that a handover may take
-     * @param electionTimeoutMillis the longest: idle followers are silent for up to half of that
+     * @param clock measures the timeout
+     * @param electionTimeoutMillis the upper bound of the election timeout; idle followers are silent for up to half of
+     *     it
      */
     public LeadershipHandover(NanoClock clock, long electionTimeoutMillis) {
-        this.mostSilentMillis = Math.max(LEAST_PATIENCE_MILLIS, electionTimeoutMillis);
+        this.mostSilentMillis = Math.max(SILENCE_TIMEOUT_MIN_MILLIS, electionTimeoutMillis);
         this.clock = clock;
     }
 
-    /** Hands away those of them that lead, all at the same time; returns when that is done or the time is over. Waits. */
+    /** Transfers all led divisions concurrently, and blocks until that is done or the timeout expires. */
     public void run(List<RaftDivision> divisions, long timeoutMillis) {
         Deadline deadline = Deadline.afterMillis(clock, timeoutMillis);
         List<CompletableFuture<Void>> transfers = new ArrayList<>();
@@ -61,7 +62,7 @@ public final class LeadershipHandover {
         }
     }
 
-    /** Whom to ask, best first: voters who answered lately, and have most of the log; of equals the one heard last. */
+    /** Returns the voters that replied recently, best successor first: by longest log, then by most recent reply. */
     List<Long> candidates(List<FollowerProgress> followers, Set<Long> voters) {
         return followers.stream()
                 .filter(follower -> voters.contains(follower.id()))
@@ -74,7 +75,7 @@ public final class LeadershipHandover {
                 .toList();
     }
 
-    /** Asks the candidates, of whom there is at least one, in turn until the division leads no more. Never fails. */
+    /** Tries the candidates (at least one) in turn until the division no longer leads. Never fails. */
     public CompletableFuture<Void> transfer(RaftDivision division, List<Long> candidates, Deadline deadline) {
         // Half of what is left for the first, so that the second has a chance too.
         long share = Math.max(1, deadline.remainingMillis(clock) / candidates.size());

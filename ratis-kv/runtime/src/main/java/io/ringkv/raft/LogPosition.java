@@ -1,8 +1,7 @@
 package io.ringkv.raft;
 
 /**
- * A place in the log of a group. Positions of one group are ordered by index; the term tells which leader wrote the
- * entry.
+ * The term and index of a log entry. Positions of one group are ordered by index.
  *
  * @param term Raft term, 0 or more
  * @param index Raft index; -1 before the first entry

@@ -26,22 +26,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What lies between Ratis and a state that is changed by a log: the state of a shard, or that of the manager. A subclass
- * says how to open, apply, snapshot and load; this class keeps the rules that Ratis asks for.
+ * Base class that connects a replicated state (of a shard or of the manager) to Ratis. A subclass implements opening,
+ * applying, snapshotting and loading; this class enforces the rules that Ratis requires.
  *
  * <ul>
- *   <li><b>Nothing is thrown into Ratis.</b> An exception from {@code applyTransaction} closes the division, on every replica that comes
- *       to the entry, for ever (Ratis: {@code StateMachineUpdater#run}). Anything unexpected marks this replica as failed at that position;
- *       from then on it ignores the log, takes no snapshot and serves nothing.
- *   <li><b>Positions only go forward.</b> After a restart Ratis replays from the last snapshot (Ratis: {@code ServerState} constructor
- *       of the updater), while the state may be further; such entries are ignored. {@code BaseStateMachine#updateLastAppliedTermIndex} would
- *       assert instead, and close the division.
- *   <li><b>One lock</b> orders apply, snapshot, pause, load and close: Ratis pauses from a network thread, under the division's monitor,
- *       while its updater may be applying (Ratis: {@code SnapshotInstallationHandler#checkAndInstallSnapshot}). Nothing that may call back
- *       into the division runs under this lock, else the two would lock in both orders.
- *   <li><b>Two snapshots.</b> {@link #takeSnapshot} returns the index of the snapshot <em>before</em> the newest, so the log reaches
- *       back to that one and a damaged newest one is survivable. What it returns never falls (Ratis: {@code RaftLogIndex#updateIncreasingly}
- *       asserts, which would close the division).
+ *   <li><b>Nothing is thrown into Ratis.</b> An exception from {@code applyTransaction} permanently closes the division
+ *       on every replica that reaches the entry (Ratis: {@code StateMachineUpdater#run}). Instead, an unexpected
+ *       exception marks this replica as failed at that position; it then ignores the log, takes no snapshot and serves
+ *       nothing.
+ *   <li><b>Positions only move forward.</b> After a restart Ratis replays from the last snapshot (Ratis:
+ *       {@code ServerState}, constructor of the updater), while the state may be further ahead; such entries are
+ *       ignored. {@code BaseStateMachine#updateLastAppliedTermIndex} would fail an assertion and close the division.
+ *   <li><b>One lock</b> orders apply, snapshot, pause, load and close: Ratis pauses from a network thread, under the
+ *       division's monitor, while its updater may be applying (Ratis:
+ *       {@code SnapshotInstallationHandler#checkAndInstallSnapshot}). Nothing that may call back into the division runs
+ *       under this lock, which would invert the lock order.
+ *   <li><b>Two snapshots.</b> {@link #takeSnapshot} returns the index of the snapshot <em>before</em> the newest, so
+ *       the log reaches back to that one and the replica survives damage to the newest. The returned index never
+ *       decreases (Ratis: {@code RaftLogIndex#updateIncreasingly} asserts that, which would close the division).
  * </ul>
  */
 public abstract class LogStateMachine extends RatisStateMachine {
@@ -97,8 +99,8 @@ public abstract class LogStateMachine extends RatisStateMachine {
     }
 
     /**
-     * Looks after snapshots while nothing is applied: begins one that is due by age, publishes a finished one. To be called
-     * now and then. Does nothing while the machine is busy.
+     * Drives snapshots while no entries are applied: starts one that is due by age and publishes a finished one. Call
+     * it periodically. Does nothing while the machine is busy.
      */
     public final void tickSnapshots() {
         if (lock.tryLock()) {
@@ -108,14 +110,14 @@ public abstract class LogStateMachine extends RatisStateMachine {
             } finally {
                 lock.unlock();
             }
-            tell(failedNow);
+            reportFailure(failedNow);
         }
     }
 
     /**
-     * Whether a younger snapshot is on its way, for which to wait before the state is copied to another server.
+     * Whether a newer snapshot is pending, which the caller should await before the state is copied to another server.
      *
-     * @param request asks for one, if the log since the last is long
+     * @param request whether to request a snapshot if the log since the last one is long
      */
     public final boolean awaitsSnapshot(boolean request) {
         if (request) {
@@ -196,7 +198,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
         LogEntryProto entry = Objects.requireNonNull(context.getLogEntry(), "log entry");
         LogPosition position = new LogPosition(entry.getTerm(), entry.getIndex());
         Proposal proposal = context.getStateMachineContext() instanceof Proposal own ? own : null;
-        Object outcome = goOn(position, () -> {
+        Object outcome = advance(position, () -> {
             byte[] bytes = proposal != null
                     ? proposal.entry()
                     : entry.getStateMachineLogEntry().getLogData().toByteArray();
@@ -205,7 +207,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
             return result;
         });
         if (proposal != null) {
-            promiseCommitted(position.index());
+            recordCommitted(position.index());
             proposal.settle(outcome, failure);
         }
         return DONE;
@@ -214,15 +216,15 @@ public abstract class LogStateMachine extends RatisStateMachine {
     @Override
     public final void notifyTermIndexUpdated(long term, long index) {
         LogPosition position = new LogPosition(term, index);
-        goOn(position, () -> {
+        advance(position, () -> {
             advanceState(position);
             progress.applied(index, 0);
             return position;
         });
     }
 
-    /** Moves the state on by one entry; returns what the step returns, null when it was not taken or failed. */
-    private @Nullable Object goOn(LogPosition position, Callable<Object> step) {
+    /** Advances the state by one entry. Returns the result of the step, or null if it was skipped or failed. */
+    private @Nullable Object advance(LogPosition position, Callable<Object> step) {
         Object result = null;
         String failedNow = null;
         lock.lock();
@@ -239,7 +241,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
             lock.unlock();
         }
         handOver(position);
-        tell(failedNow);
+        reportFailure(failedNow);
         if (result != null) {
             waiters.advance(position.index());
         }
@@ -261,9 +263,9 @@ public abstract class LogStateMachine extends RatisStateMachine {
         return reason;
     }
 
-    private void tell(@Nullable String failedNow) {
+    private void reportFailure(@Nullable String failedNow) {
         if (failedNow != null) {
-            waiters.tellStopped();
+            waiters.failWaiters();
             onFailed(failedNow);
         }
     }
@@ -283,7 +285,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
         } finally {
             lock.unlock();
         }
-        tell(failedNow);
+        reportFailure(failedNow);
         return purgeable;
     }
 
@@ -291,7 +293,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
     private @Nullable String pollSnapshots() {
         try {
             takeConfiguration();
-            progress.look(getGroupId(), isLeader(), isSending(), this::pollSnapshot);
+            progress.poll(getGroupId(), isLeader(), isSending(), this::pollSnapshot);
             return null;
         } catch (Exception unexpected) {
             return fail(applied, unexpected);
@@ -341,12 +343,12 @@ public abstract class LogStateMachine extends RatisStateMachine {
         try {
             SnapshotDirectory.Snapshot received = snapshots.reload();
             if (received == null) {
-                throw new IOException("the received snapshot is not there");
+                throw new IOException("the received snapshot is missing");
             }
             loadState(received);
             failure = null;
             paused = false;
-            waiters.goOn();
+            waiters.resume();
             startAt(received.position());
             takeConfiguration();
             return received.position();
@@ -385,7 +387,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
 
     @Override
     final void configurationChanged(LogPosition position, byte[] configuration) {
-        configurations.tell(position, configuration);
+        configurations.offer(position, configuration);
         if (lock.tryLock()) {
             try {
                 takeConfiguration();
@@ -395,7 +397,10 @@ public abstract class LogStateMachine extends RatisStateMachine {
         }
     }
 
-    /** Tells the state of a newer configuration. Under the lock, before entries are applied and snapshots begun. */
+    /**
+     * Passes a pending configuration to the state. Called under the lock, before entries are applied or snapshots
+     * started.
+     */
     private void takeConfiguration() {
         if (serving()) {
             configurations.handOver(this::onConfiguration);

@@ -4,9 +4,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest configuration, until the state takes it. It may come with a snapshot, on a network thread: that must not wait until the
- * snapshot is loaded, as entries and votes wait for it, and its sender for an answer (Ratis: {@code
- * SnapshotInstallationHandler#installSnapshotImpl}).
+ * Holds the newest Raft configuration until the state machine can take it. A configuration may arrive with a snapshot,
+ * on a network thread. That thread must not wait until the snapshot is loaded, because it would block appends, votes
+ * and the reply to the sender (Ratis: {@code SnapshotInstallationHandler#installSnapshotImpl}).
  *
  * <p>Thread-safe.
  */
@@ -14,15 +14,15 @@ final class PendingConfiguration {
     private LogPosition newest = LogPosition.NONE;
     private byte @Nullable [] configuration;
 
-    /** Ignored if a newer one was told before. */
-    synchronized void tell(LogPosition position, byte[] told) {
+    /** Stores a configuration, unless a newer one was offered before. */
+    synchronized void offer(LogPosition position, byte[] told) {
         if (position.index() >= newest.index()) {
             newest = position;
             configuration = told;
         }
     }
 
-    /** Hands over what was told and not taken yet. */
+    /** Delivers the pending configuration, if there is one. */
     synchronized void handOver(BiConsumer<LogPosition, byte[]> state) {
         byte[] told = configuration;
         if (told != null) {

@@ -7,11 +7,11 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry on its way into the log of this process' own division. It travels through Ratis as the message of the request,
- * without a copy, and comes back to the state machine with the committed entry as long as this replica led from append to
- * apply (Ratis: {@code PendingRequests#getTransactionContext}); otherwise it is failed by Ratis' reply. It is never applied before
- * Ratis has noted who waits: that is done under the division's monitor, which committing takes as well (Ratis: {@code
- * LeaderStateImpl.EventProcessor}).
+ * An entry that is proposed to a division of this process. It passes through Ratis as the request's message, without a
+ * copy, and returns to the state machine with the committed entry if this replica leads from append to apply (Ratis:
+ * {@code PendingRequests#getTransactionContext}); otherwise Ratis' reply fails it. It is never applied before Ratis has
+ * registered the pending request, because registering and committing both take the division's monitor (Ratis:
+ * {@code LeaderStateImpl.EventProcessor}).
  *
  * <p>The outcome goes straight to the caller. Ratis would keep a reply of its own in the retry cache for seconds.
  */
@@ -44,12 +44,9 @@ final class Proposal implements Message {
         appending = true;
     }
 
-    /** Whether the entry may be in a log. */
-    boolean mayBeAppended() {
-        return appending;
-    }
-
-    /** The entry was committed; with an outcome unless the state could not take it. */
+    /**
+     * Completes the proposal of a committed entry: with its outcome, or with a failure if the state could not apply it.
+     */
     void settle(@Nullable Object value, @Nullable String failure) {
         if (value != null) {
             outcome.complete(value);
@@ -57,7 +54,7 @@ final class Proposal implements Message {
             fail(
                     ProposalException.Reason.REPLICA_FAILED,
                     0,
-                    failure == null ? "The replica is being replaced by a snapshot, or closes." : failure);
+                    failure == null ? "The replica is being replaced by a snapshot, or is closing." : failure);
         }
     }
 

@@ -3,7 +3,8 @@ package io.ringkv.raft;
 import java.util.Objects;
 
 /**
- * A proposal was refused, or its fate is unknown. Carries no stack trace: it is thrown under load.
+ * Signals that a proposal was rejected, or that its outcome is unknown. Has no stack trace, because it is thrown under
+ * load.
  *
  * <p>Whether the entry may be in a log is <em>not</em> read off the type of Ratis' exception, because the same types
  * stand for both: {@code NotLeaderException} is answered before the append (Ratis: {@code
@@ -56,7 +57,7 @@ public final class ProposalException extends RuntimeException {
         return reason;
     }
 
-    /** Whether the entry certainly is in no log and never will be; else its fate is unknown. */
+    /** Whether the entry is certainly in no log and never will be; otherwise its outcome is unknown. */
     public boolean notAppended() {
         return notAppended;
     }

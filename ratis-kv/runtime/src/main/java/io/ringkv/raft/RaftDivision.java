@@ -38,7 +38,8 @@ import org.apache.ratis.util.LifeCycle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This process' member of one group, while it is open.
+ * This process' member of one open Raft group (a "division" in Ratis): its state, proposals, leadership transfers and
+ * voter changes.
  *
  * <p>Threading: all methods from any thread. {@link #state}, {@link #propose}, {@link #configurationTerm} and {@link
  * #followers} neither wait nor do IO, except that a proposal takes the division's monitor, as does every append. The
@@ -51,7 +52,7 @@ public final class RaftDivision {
 
     private final RaftServer server;
     private final RaftServer.Division division;
-    private final ElectionControl candidacy;
+    private final ElectionControl elections;
     private final LeaderTransfer transfer;
     private final GroupId group;
     private final RaftGroupId ratisGroup;
@@ -73,7 +74,7 @@ public final class RaftDivision {
             long absentAt) {
         this.server = server;
         this.division = division;
-        this.candidacy = new ElectionControl(server, division, absentAt);
+        this.elections = new ElectionControl(server, division, absentAt);
         this.transfer = new LeaderTransfer(server, division, clientId, callIds);
         this.group = group;
         this.ratisGroup = RaftIds.group(group);
@@ -88,7 +89,7 @@ public final class RaftDivision {
         return group;
     }
 
-    /** What the division says of itself now, read in the order that {@link DivisionState} documents. */
+    /** Returns the current state, read in the order that {@link DivisionState} documents. */
     public DivisionState state() {
         DivisionInfo info = division.getInfo();
         long term = info.getCurrentTerm();
@@ -173,8 +174,8 @@ public final class RaftDivision {
     }
 
     /**
-     * Where the newest configuration lies this member knows of, committed or not; index -1 when it knows none from a log,
-     * term 0 when it is not known. Also of a division that has closed.
+     * Position of the newest configuration that this member knows, committed or not. The index is -1 if it knows none
+     * from a log, and the term is 0 if unknown. Also works for a closed division.
      */
     public LogPosition newestConfiguration() {
         long index = division.getRaftConf().getLogEntryIndex();
@@ -341,21 +342,22 @@ public final class RaftDivision {
     }
 
     /**
-     * Stops this member from standing for election, until the division is opened anew. It still votes and keeps the log.
-     * For a replica whose state has failed: it must not lead. Fails while the division is not RUNNING; call it again then.
+     * Stops this member from starting elections until the division is reopened. It still votes and keeps its log. Used
+     * for a replica whose state has failed and which must not lead. Fails while the division is not RUNNING; retry
+     * then.
      */
     public CompletableFuture<Void> neverStandAgain() {
-        return candidacy.end();
+        return elections.end();
     }
 
     /**
      * Adds or removes one voter, if the present voters are those expected.
      *
-     * <p>One at a time, always: Ratis leaves the joint configuration at every election (Ratis: {@code
-     * LeaderStateImpl.StartupLogEntry} appends the new configuration alone), so a request that changes two can split the
-     * group. A leader must not remove itself: it deadlocks its division.
+     * <p>One at a time, always: Ratis leaves the joint configuration at every election (Ratis:
+     * {@code LeaderStateImpl.StartupLogEntry} appends the new configuration alone), so a request that changes two can
+     * split the group. A leader must not remove itself: it deadlocks its division.
      *
-     * @return completes when the new configuration is committed. May take for ever while a new voter is unreachable
+     * @return completes when the new configuration is committed. May take indefinitely while a new voter is unreachable
      *     between answers; give it a deadline and step down to end it
      * @throws IllegalArgumentException if the two sets do not differ by exactly one voter
      */
@@ -385,9 +387,9 @@ public final class RaftDivision {
         return division;
     }
 
-    /** The part of this member in elections. */
-    public ElectionControl candidacy() {
-        return candidacy;
+    /** Controls whether this member starts elections. */
+    public ElectionControl elections() {
+        return elections;
     }
 
     /** The state machine of this division. */

@@ -8,7 +8,7 @@ import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.jspecify.annotations.Nullable;
 
-/** Our identities as Ratis writes them: a member is the 16 hexadecimal digits of its id, a group its UUID. */
+/** Converts RingKV ids to and from Ratis ids: a member is the 16 hexadecimal digits of its id, a group is its UUID. */
 public final class RaftIds {
     private RaftIds() {}
 
@@ -32,7 +32,7 @@ public final class RaftIds {
         return RaftGroupId.valueOf(group.value());
     }
 
-    /** All with the same priority: with different ones, leaders yield to whoever has the highest after every restart. */
+    /** All peers get the same priority. Otherwise leaders would yield to the highest priority after every restart. */
     static List<RaftPeer> peers(Collection<RaftMember> members) {
         return members.stream()
                 .map(member -> RaftPeer.newBuilder()

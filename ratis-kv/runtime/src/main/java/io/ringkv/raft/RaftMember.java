@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import java.util.Objects;
 
 /**
- * A voter of a group: who it is and where its Raft port is.
+ * The id and Raft address of a voter.
  *
  * <p>Ratis compares members by id alone (Ratis: {@code RaftConfigurationImpl#hasNoChange}, {@code PeerProxyMap}): a
  * changed address in a configuration is ignored without a word. Addresses are therefore stable for the life of an id.

@@ -37,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one RaftServer of a process: starts it, opens and closes groups on it.
+ * Owns the single Ratis {@code RaftServer} of a process, and opens and closes groups on it.
  *
  * <p>Groups are opened one by one after the server runs, never by Ratis' own scan: that would open whatever directory it
  * finds, and one group that fails to open (a damaged log) would keep the whole server from starting (Ratis: {@code
@@ -55,26 +55,26 @@ public final class RaftNode implements AutoCloseable {
 
     private final RaftServer server;
     private final TransferRate rate;
-    private final RaftRpcInterceptor promises;
+    private final RaftRpcInterceptor interceptor;
     private final RaftSettingsView settings;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
     private final ConcurrentHashMap<GroupId, RaftDivision> divisions = new ConcurrentHashMap<>();
-    private final RaftWatchdog watch;
+    private final RaftWatchdog watchdog;
 
     private record RaftSettingsView(Path storageDirectory, int proposalByteLimit) {}
 
-    private RaftNode(RaftServer server, RatisSettings settings, TransferRate rate, RaftRpcInterceptor promises) {
+    private RaftNode(RaftServer server, RatisSettings settings, TransferRate rate, RaftRpcInterceptor interceptor) {
         this.server = server;
         this.rate = rate;
-        this.promises = promises;
+        this.interceptor = interceptor;
         this.settings = new RaftSettingsView(settings.storageDirectory(), settings.proposalByteLimit());
-        this.watch = new RaftWatchdog(
+        this.watchdog = new RaftWatchdog(
                 RaftIds.member(server.getId()),
                 divisions.values(),
                 server.getServerRpc(),
                 settings.electionTimeoutMaxMillis(),
-                RaftWatchdog.DISK_PATIENCE_MILLIS);
+                RaftWatchdog.DISK_TIMEOUT_MILLIS);
     }
 
     /**
@@ -94,15 +94,15 @@ public final class RaftNode implements AutoCloseable {
                 RaftServerConfigKeys.STORAGE_DIR_KEY,
                 settings.storageDirectory().resolve(NOTHING_HERE).toString());
         TransferRate rate = settings.newSnapshotRate();
-        RaftRpcInterceptor promises = new RaftRpcInterceptor(RaftIds.peer(id));
+        RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))
                 .setProperties(properties)
-                .setParameters(PacedGrpc.parameters(rate, promises))
+                .setParameters(PacedGrpc.parameters(rate, interceptor))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setStateMachineRegistry(group -> {
                     LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));
-                    machine.notesIn(promises.file(group), settings.storageDirectory());
+                    machine.attachFiles(interceptor.file(group), settings.storageDirectory());
                     return machine;
                 })
                 .build();
@@ -118,13 +118,13 @@ public final class RaftNode implements AutoCloseable {
         properties.set(
                 RaftServerConfigKeys.STORAGE_DIR_KEY,
                 settings.storageDirectory().toString());
-        return new RaftNode(server, settings, rate, promises);
+        return new RaftNode(server, settings, rate, interceptor);
     }
 
     /**
-     * Ratis ends the process when it cannot bind its port (Ratis: {@code GrpcServicesImpl#startImpl}, {@code ExitUtils}),
-     * and as a side effect of loading that class makes every uncaught exception of any thread do the same. Ending the
-     * process is ours to decide.
+     * Stops Ratis from exiting the JVM. It does so when it cannot bind its port (Ratis:
+     * {@code GrpcServicesImpl#startImpl}, {@code ExitUtils}) and, as a side effect of loading that class, on any
+     * uncaught exception of any thread.
      */
     private static synchronized void takeExitFromRatis() {
         Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
@@ -147,7 +147,7 @@ public final class RaftNode implements AutoCloseable {
 
     private static RingKvException portInUse(String host, int port, Throwable cause) {
         return new RingKvException(
-                ErrorCode.PORT_IN_USE, "The Raft port " + host + ":" + port + " cannot be listened on.", cause);
+                ErrorCode.PORT_IN_USE, "Cannot listen on the Raft port " + host + ":" + port + ".", cause);
     }
 
     /** The port the server listens on. */
@@ -155,7 +155,7 @@ public final class RaftNode implements AutoCloseable {
         return server.getServerRpc().getInetSocketAddress().getPort();
     }
 
-    /** Whether the server runs; false for ever once it has been closed, by us or by Ratis itself. */
+    /** Whether the server runs; false indefinitely once it has been closed, by us or by Ratis itself. */
     public boolean isRunning() {
         return server.getLifeCycleState() == LifeCycle.State.RUNNING;
     }
@@ -190,18 +190,19 @@ public final class RaftNode implements AutoCloseable {
     }
 
     /**
-     * The same for a member that joins and may have been one before.
+     * Opens a group for a joining member that may have been a member before.
      *
-     * @param absentAt where a committed configuration lies that does not name it: by an earlier one it does not vote
+     * @param absentAt index of a committed configuration that excludes this member; it does not vote under an earlier
+     *     one
      */
     public CompletableFuture<RaftDivision> open(GroupId group, long absentAt) {
         RaftGroup ratisGroup;
         try {
             GroupDirectory directory = GroupDirectory.of(settings.storageDirectory(), group);
-            if (!promises.keeps(RaftIds.group(group))) {
-                directory.configurationCopy().mend();
+            if (!interceptor.isTracked(RaftIds.group(group))) {
+                directory.configurationCopy().repair();
                 directory.log().force();
-                keepPromises(directory, group);
+                trackAckState(directory, group);
             }
             ratisGroup = RaftGroup.valueOf(RaftIds.group(group), RaftIds.peers(directory.firstVoters()));
         } catch (IOException e) {
@@ -213,7 +214,7 @@ public final class RaftNode implements AutoCloseable {
         return outcome(() -> server.groupManagementAsync(request))
                 .whenComplete((done, failure) -> {
                     if (failure != null && division(group) == null) {
-                        promises.release(ratisGroup.getGroupId());
+                        interceptor.release(ratisGroup.getGroupId());
                     }
                 })
                 .thenApply(done -> {
@@ -235,15 +236,15 @@ public final class RaftNode implements AutoCloseable {
                 });
     }
 
-    private void keepPromises(GroupDirectory directory, GroupId group) throws IOException {
+    private void trackAckState(GroupDirectory directory, GroupId group) throws IOException {
         if (!directory.keepsTermAndVote(id())) {
             LOG.error("event=term-and-vote-damaged group={} term={}", group, directory.term());
             directory.raiseTermAfterHostStop(id());
         }
-        AckStateFile file = directory.keepPromises();
+        AckStateFile file = directory.openAckStateFile();
         if (file != null) {
             boolean isBeginning = !directory.firstVoters().isEmpty();
-            promises.keep(RaftIds.group(group), file, new Member(group), isBeginning);
+            interceptor.track(RaftIds.group(group), file, new Member(group), isBeginning);
         }
     }
 
@@ -292,7 +293,7 @@ public final class RaftNode implements AutoCloseable {
         }
 
         @Override
-        public void hasForgotten(String how) {
+        public void onEntriesLost(String how) {
             RaftDivision division = division(group);
             if (division != null) {
                 division.machine().onForgotten(how);
@@ -300,28 +301,28 @@ public final class RaftNode implements AutoCloseable {
         }
 
         @Override
-        public void isNeededBy(RaftPeerId candidate) {
+        public void onVoteNeeded(RaftPeerId candidate) {
             RaftDivision division = division(group);
             if (division != null) {
-                division.candidacy().takePartUntold(candidate);
+                division.elections().activateUninformedVoter(candidate);
             }
         }
 
         @Override
-        public void isLed() {
+        public void onLeaderContact() {
             RaftDivision division = division(group);
             if (division != null) {
-                division.candidacy().isTold();
+                division.elections().onLeaderContact();
             }
         }
     }
 
     /**
-     * Closes a group; its state machine is closed in good order when that is still possible. A group that is not open is as
+     * Closes a group; its state machine is closed cleanly when that is still possible. A group that is not open is as
      * good as closed.
      *
-     * <p>Waits for the division to close, on the calling thread (Ratis: {@code RaftServerImpl#groupRemove}), for ever if it
-     * is deadlocked.
+     * <p>Waits for the division to close, on the calling thread (Ratis: {@code RaftServerImpl#groupRemove}),
+     * indefinitely if it is deadlocked.
      *
      * @param deleteDirectory also deletes log and snapshots
      */
@@ -334,24 +335,24 @@ public final class RaftNode implements AutoCloseable {
                         RaftIds.group(group),
                         deleteDirectory,
                         false)))
-                .whenComplete((done, failure) -> promises.release(RaftIds.group(group)))
+                .whenComplete((done, failure) -> interceptor.release(RaftIds.group(group)))
                 .exceptionallyCompose(
                         failure -> JavaUtils.unwrapCompletionException(failure) instanceof GroupMismatchException
                                 ? CompletableFuture.completedFuture(null)
                                 : CompletableFuture.failedFuture(failure));
     }
 
-    /** Closes all groups in good order and stops the server. Waits for that. */
+    /** Closes all groups cleanly and stops the server. Waits for that. */
     @Override
     public void close() {
-        watch.close();
+        watchdog.close();
         try {
             server.close();
         } catch (IOException e) {
-            throw new RingKvException(ErrorCode.INTERNAL, "The Raft server did not stop in good order.", e);
+            throw new RingKvException(ErrorCode.INTERNAL, "The Raft server did not shut down cleanly.", e);
         }
         divisions.clear();
-        promises.releaseAll();
+        interceptor.releaseAll();
     }
 
     /** A request to Ratis. */

@@ -17,12 +17,11 @@ import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.server.RaftServerConfigKeys;
 
 /**
- * Every Ratis setting that matters, set in this one place, each with its reason. Ratis' defaults are made for one group
- * per process; with many groups they cost up to 200 MB of heap, 8 MB of direct memory and 4 MB of disk per replica, and
- * some of them are unsafe.
+ * All Ratis properties that RingKV sets, each with its reason. Ratis' defaults assume one group per process; with many
+ * groups they cost up to 200 MB of heap, 8 MB of direct memory and 4 MB of disk per replica, and some are unsafe.
  *
- * <p>Settings that contradict each other are refused here, before anything starts; Ratis notices some of them only when a
- * group is opened, or an entry is written, and others never.
+ * <p>Contradictory values are rejected here, before anything starts. Ratis notices some of them only when a group is
+ * opened or an entry is written, and others never.
  *
  * @param storageDirectory holds one directory per group, absolute
  * @param removedDirectory where Ratis would move groups it removes without deleting; never used by us, but its default
@@ -51,7 +50,7 @@ public record RatisSettings(
         int segmentCacheBytes,
         long freeSpaceMinBytes,
         long snapshotBytesPerSecond) {
-    /** Of the network and disk of a small machine a good part is left for everything else. */
+    /** Leaves a good part of a small machine's network and disk bandwidth for other work. */
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 32L << 20;
 
     private static final int MIB = 1 << 20;
@@ -65,7 +64,7 @@ public record RatisSettings(
     private static final int MESSAGE_BYTES_ABOVE_ENTRY = 4 * MIB;
 
     private static final int PENDING_BYTE_LIMIT = 64 * MIB;
-    /** A snapshot is sent in parts of which so many are sent in a second, within these bounds. */
+    /** The chunk size is chosen to give this many chunks per second, within the size bounds below. */
     private static final int SNAPSHOT_PARTS_PER_SECOND = 32;
 
     private static final int SNAPSHOT_PART_TIMEOUT_MILLIS = 40_000;
@@ -111,7 +110,7 @@ public record RatisSettings(
         check(
                 segmentCacheBytes >= segmentBytes,
                 "log cache: " + segmentCacheBytes + " bytes (expected: at least one log file, " + segmentBytes + ").");
-        check(freeSpaceMinBytes >= 0, "least free space: " + freeSpaceMinBytes + " bytes (expected: 0 or more).");
+        check(freeSpaceMinBytes >= 0, "minimum free space: " + freeSpaceMinBytes + " bytes (expected: 0 or more).");
         check(
                 snapshotBytesPerSecond >= MIB,
                 "snapshot transfer rate: " + snapshotBytesPerSecond + " bytes per second (expected: " + MIB
@@ -209,8 +208,8 @@ public record RatisSettings(
     }
 
     /**
-     * The rate at which snapshots are sent. A receiver, and whoever counts on its answers, must hear something well within an
-     * election timeout.
+     * Creates the rate limiter for snapshots. Its waits stay well below an election timeout, so that neither the
+     * receiver nor the leader that awaits its replies times out.
      */
     TransferRate newSnapshotRate() {
         return new TransferRate(NanoClock.system(), snapshotBytesPerSecond, electionTimeoutMinMillis / 4);
@@ -254,20 +253,19 @@ public record RatisSettings(
         all.put(GrpcConfigKeys.Server.STUB_POOL_SIZE_KEY, "1");
         // Threads for Ratis' own client protocol, which we do not use.
         all.put(GrpcConfigKeys.Server.ASYNC_REQUEST_THREAD_POOL_SIZE_KEY, "4");
-        // Parts on their way without an answer: a second's worth. A sender that waits because there are so many does
-        // not
-        // notice that the stream has failed (see PacedGrpc), so it should rarely have to.
+        // One second's worth of unacknowledged chunks. A sender that blocks on this limit does not notice a failed
+        // stream (see PacedGrpc), so it should rarely block.
         all.put(
                 GrpcConfigKeys.Server.INSTALL_SNAPSHOT_REQUEST_ELEMENT_LIMIT_KEY,
                 Integer.toString(SNAPSHOT_PARTS_PER_SECOND));
-        // A part is answered after it is on the follower's disk, and the last one after all of it has been forced
-        // and checked; the limit holds for each, times the element limit: 40 s (Ratis: GrpcLogAppender). So long a
-        // follower that does not answer, but whose connection stands, hears nothing else either.
+        // A chunk is acknowledged once it is on the follower's disk, and the last one after the whole file is fsynced
+        // and verified. The effective timeout is this value times the element limit: 40 s (Ratis: GrpcLogAppender). For
+        // that long, a follower that is connected but does not reply gets no other message either.
         all.put(
                 GrpcConfigKeys.Server.INSTALL_SNAPSHOT_REQUEST_TIMEOUT_KEY,
                 millis(SNAPSHOT_PART_TIMEOUT_MILLIS / SNAPSHOT_PARTS_PER_SECOND));
         all.put(RaftServerConfigKeys.Rpc.REQUEST_TIMEOUT_KEY, millis(REQUEST_TIMEOUT_MILLIS));
-        // Only calls a method we ignore; kept long so that it is not called for every pause.
+        // Only calls a method we ignore; kept long so that it is not called indefinitelyy pause.
         all.put(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, millis(60_000));
     }
 
@@ -282,26 +280,25 @@ public record RatisSettings(
         // 150-300 ms by default: storms under garbage collection on shared cores.
         all.put(RaftServerConfigKeys.Rpc.TIMEOUT_MIN_KEY, millis(electionTimeoutMinMillis));
         all.put(RaftServerConfigKeys.Rpc.TIMEOUT_MAX_KEY, millis(electionTimeoutMaxMillis));
-        // Nobody leads a group that was just opened, so nothing is lost by a short first wait.
+        // A group that was just opened has no leader, so a short first timeout does no harm.
         all.put(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MIN_KEY, millis(electionTimeoutMinMillis / 2));
         all.put(RaftServerConfigKeys.Rpc.FIRST_ELECTION_TIMEOUT_MAX_KEY, millis(electionTimeoutMaxMillis / 2));
         // Without it a member that was cut off comes back with a high term and deposes the leader.
         all.put(RaftServerConfigKeys.LeaderElection.PRE_VOTE_KEY, "true");
-        // A leader whose process stood still for longer than an election steps down (default 10 s). Also how long a
-        // leader that lost its majority waits before it stands again (Ratis: FollowerState).
+        // A leader whose process was paused for longer than an election timeout steps down (default 10 s). This is also
+        // how long a leader that lost its majority waits before it starts an election (Ratis: FollowerState).
         all.put(RaftServerConfigKeys.LeaderElection.LEADER_STEP_DOWN_WAIT_TIME_KEY, millis(electionTimeoutMaxMillis));
         // 1 -> 2 voters counts as a change of a majority. We never change more than one voter ourselves, see
         // RaftDivision#changeVoters, which is the rule this setting is the crude form of.
         all.put(RaftServerConfigKeys.LeaderElection.MEMBER_MAJORITY_ADD_KEY, "true");
-        // By default a pause of the process of more than 60 s closes the whole RaftServer for ever while the process
-        // lives (Ratis: RaftServerProxy#handleJvmPause). Terms protect us; nothing is gained by that.
+        // By default a pause of the process of more than 60 s closes the whole RaftServer indefinitely while the
+        // process lives (Ratis: RaftServerProxy#handleJvmPause). Terms protect us; nothing is gained by that.
         all.put(RaftServerConfigKeys.CLOSE_THRESHOLD_KEY, millis(24L * 3_600_000));
         // An election timer that overslept by this does not count: it was our own pause.
         all.put(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, millis(300));
         all.put(RaftServerConfigKeys.STAGING_CATCHUP_GAP_KEY, "1000");
-        // Measured since the new member's last answer, not since the start, so a slow snapshot does not run into it;
-        // but
-        // forcing and checking a large one, at its end, takes seconds (see LogStateMachine#pause).
+        // Measured from the new member's last reply, so a slow snapshot transfer does not hit it. But fsyncing and
+        // verifying a large snapshot at the end takes seconds (see LogStateMachine#pause).
         all.put(
                 RaftServerConfigKeys.STAGING_TIMEOUT_KEY,
                 millis(Math.max(STAGING_TIMEOUT_MILLIS, 3L * electionTimeoutMaxMillis)));
@@ -326,7 +323,7 @@ public record RatisSettings(
         // reads the last written index when the flush ends, not when it began).
         all.put(RaftServerConfigKeys.Log.UNSAFE_FLUSH_ENABLED_KEY, "false");
         all.put(RaftServerConfigKeys.Log.ASYNC_FLUSH_ENABLED_KEY, "false");
-        // Chains the appends of a follower; after one that failed, all others fail until the group is opened anew
+        // Chains the appends of a follower; after one that failed, all others fail until the group is reopened
         // (Ratis: ServerImplUtils.NavigableIndices#append; FollowerLogIT).
         all.put(RaftServerConfigKeys.Log.APPEND_ENTRIES_COMPOSE_ENABLED_KEY, "false");
         // Else every advance of the commit index is an entry of its own, and an fsync.
@@ -338,7 +335,7 @@ public record RatisSettings(
         // A follower that was away is noticed within 0.75 s. The count must never run out: after it Ratis retries
         // without any wait (Ratis: MultipleLinearRandomRetry gives NO_RETRY_ACTION, whose sleep time is zero).
         all.put(RaftServerConfigKeys.Log.Appender.RETRY_POLICY_KEY, "1ms,10, 500ms,1000000000");
-        // A follower that is dead must not keep the log of all others for ever: it gets a snapshot.
+        // A follower that is dead must not keep the log of all others indefinitely: it gets a snapshot.
         all.put(RaftServerConfigKeys.Log.PURGE_UPTO_SNAPSHOT_INDEX_KEY, "true");
         all.put(RaftServerConfigKeys.Log.PURGE_PRESERVATION_LOG_NUM_KEY, "128");
         // There is one purge for a snapshot at most; the default would skip those of shards with few, large entries.
@@ -351,10 +348,10 @@ public record RatisSettings(
         all.put(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_ENABLED_KEY, "true");
         all.put(RaftServerConfigKeys.Snapshot.AUTO_TRIGGER_THRESHOLD_KEY, "1");
         all.put(RaftServerConfigKeys.Snapshot.CREATION_GAP_KEY, "1");
-        // The state machine closes its store in good order instead.
+        // The state machine closes its store cleanly instead.
         all.put(RaftServerConfigKeys.Snapshot.TRIGGER_WHEN_STOP_ENABLED_KEY, "false");
         all.put(RaftServerConfigKeys.Snapshot.TRIGGER_WHEN_REMOVE_ENABLED_KEY, "false");
-        // Default -1: all files for ever. Two, so that a damaged newest one is survivable.
+        // Default -1: all files indefinitely. Two, so that a damaged newest one is survivable.
         all.put(
                 RaftServerConfigKeys.Snapshot.RETENTION_FILE_NUM_KEY,
                 Integer.toString(SnapshotDirectory.RETAINED_SNAPSHOTS));

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of {@link LogStateMachine} that does not touch the replicated state: what a subclass provides, and the translation
- * of proposals into Ratis' transactions and of Ratis' events into ours.
+ * Declares the callbacks of a {@link LogStateMachine}, and translates between them and Ratis' transactions and events.
+ * It never touches the replicated state or its lock.
  *
  * <p>Only our own proposals enter the log. Ratis' port takes requests of Ratis' own client too; they are refused before they
  * are appended.
@@ -61,7 +61,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     private volatile boolean toldToLeave;
     private volatile boolean leader;
     private volatile @Nullable RaftStorage storage;
-    private volatile @Nullable AckStateFile promises;
+    private volatile @Nullable AckStateFile ackStateFile;
     private volatile @Nullable Path storageDirectory;
     private final TruncatedLog truncated = new TruncatedLog();
     private final LogCache cache = new LogCache(() -> division().getRaftLog());
@@ -81,38 +81,38 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      * Applies one entry, above all that were applied before.
      *
      * @param entry not to be changed; may be kept
-     * @return the outcome, for whoever proposed the entry here; not null
+     * @return the outcome, for the local proposer of the entry; not null
      * @throws Exception for anything that must not happen: marks this replica as failed
      */
     protected abstract Object applyEntry(LogPosition position, byte[] entry) throws Exception;
 
     /**
-     * Notes that the log went on by an entry that is none of ours.
+     * Advances the position past an entry that Ratis itself wrote.
      *
      * @throws Exception marks this replica as failed
      */
     protected abstract void advanceState(LogPosition position) throws Exception;
 
     /**
-     * Begins a snapshot of the present state, or looks after the one that was begun. Must be quick.
+     * Starts a snapshot of the current state, or polls the one in progress. Must be quick.
      *
-     * @return the snapshot when it has been written, else null: it is under way, and this method is called again
-     * @throws IOException if it could not be written; it is begun anew after a while
+     * @return the snapshot once it is written; null while it is in progress, in which case this method is called again
+     * @throws IOException if it could not be written; a new attempt follows after a delay
      * @throws Exception marks this replica as failed
      */
     protected abstract @Nullable FinishedSnapshot pollSnapshot() throws Exception;
 
     /**
-     * Has a snapshot under way ended soon, without result, because applying may be waiting for it. Without the lock, by any thread.
+     * Cancels a snapshot in progress, because applying may be waiting for it. Called by any thread, without the lock.
      */
     protected void giveUpSnapshot() {}
 
-    /** Looks whether a received snapshot is complete and undamaged, before it replaces what is here. */
+    /** Verifies that a received snapshot is complete and undamaged, before it replaces the local state. */
     protected abstract void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException;
 
     /**
-     * The same for a snapshot that was just received. If there is no state to lose, a very large one is not checked first: that
-     * takes longer than the leader waits, and loading finds damage too.
+     * Verifies a snapshot that was just received. If there is no state to lose, a very large one is not verified first:
+     * that takes longer than the leader waits, and loading detects damage too.
      */
     final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
         if (hasState || snapshot.file().toFile().length() <= CHECKED_BYTES_MAX) {
@@ -130,7 +130,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      */
     protected abstract void loadState(SnapshotDirectory.Snapshot snapshot) throws Exception;
 
-    /** Closes the state in good order. Must not throw. */
+    /** Closes the state cleanly. Must not throw. */
     protected abstract void closeState();
 
     /**
@@ -164,8 +164,8 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     protected void onLogFailed(Throwable cause) {}
 
     /**
-     * Whether the division closed because a leader answered that the group goes on without this member. It asked for votes
-     * after it had heard nothing for a while: those who were removed are not told otherwise.
+     * Whether the division closed because a leader replied to its vote request that it is no longer a member. Ratis has
+     * no other way of informing a removed member.
      */
     public final boolean toldToLeave() {
         return toldToLeave;
@@ -184,8 +184,8 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     }
 
     /**
-     * Gives up an opening that failed. Ratis drops such a division without closing it, and with it the lock on the group's
-     * directory (Ratis: {@code RaftServerProxy#groupAddAsync}), so that it could never be opened again by this process.
+     * Cleans up after a failed open. Ratis drops such a division without closing it or unlocking the group's directory
+     * (Ratis: {@code RaftServerProxy#groupAddAsync}), so this process could never open the group again.
      */
     public final void abandon() {
         RaftStorage unfinished = storage;
@@ -213,7 +213,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
                 .build();
         if (!(message instanceof Proposal)) {
             // Ratis: RaftServerImpl#writeAsyncImpl answers with the exception, before it appends anything.
-            context.setException(new IOException("Entries are proposed in the leader's own process only."));
+            context.setException(new IOException("Entries can be proposed only from the leader's own process."));
         }
         return context;
     }
@@ -226,7 +226,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         return context;
     }
 
-    /** Notes that Ratis handed over an entry, whatever became of it. Lower ones than before are ignored. */
+    /** Records that Ratis delivered an entry, whether or not it was applied. Lower indexes than before are ignored. */
     final void handOver(LogPosition position) {
         if (position.index() > handedOver.getIndex()) {
             handedOver = TermIndex.valueOf(position.term(), position.index());
@@ -279,7 +279,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    /** A part of a snapshot goes to another member now. */
+    /** Records that a snapshot chunk is being sent to another member. */
     public final void sendsPart() {
         sentNanos = System.nanoTime();
     }
@@ -318,23 +318,26 @@ public abstract class RatisStateMachine extends BaseStateMachine {
             notifyLogFailed(failure, null);
             throw new IllegalStateException(failure);
         }
-        AckStateFile kept = promises;
-        if (kept != null) {
-            kept.votes(term, RaftIds.member(self));
+        AckStateFile file = ackStateFile;
+        if (file != null) {
+            file.votes(term, RaftIds.member(self));
         }
     }
 
-    /** Where to note this member's vote for itself and what it commits; {@link RaftRpcInterceptor} notes what it answers to others. */
-    final void notesIn(@Nullable AckStateFile file, Path storage) {
-        promises = file;
+    /**
+     * Sets the file that records this member's vote for itself and its commits. {@link RaftRpcInterceptor} records its
+     * replies to others there.
+     */
+    final void attachFiles(@Nullable AckStateFile file, Path storage) {
+        ackStateFile = file;
         storageDirectory = storage;
     }
 
-    /** An entry that was proposed here is about to be answered. */
-    final void promiseCommitted(long index) {
-        AckStateFile kept = promises;
-        if (kept != null) {
-            kept.commits(index);
+    /** Records the commit of a locally proposed entry, before the proposer gets the outcome. */
+    final void recordCommitted(long index) {
+        AckStateFile file = ackStateFile;
+        if (file != null) {
+            file.commits(index);
         }
     }
 
@@ -368,7 +371,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         truncated.startOver();
     }
 
-    /** Up to where the log on disk is that of Raft, if it reaches so far. */
+    /** Index up to which the log on disk matches the log in memory; see {@link TruncatedLog}. */
     long trustedEnd() {
         return truncated.end();
     }
@@ -380,10 +383,10 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         return truncated.cutBefore(index);
     }
 
-    /** Called by the thread that writes the log, before it writes through. */
+    /** Called by the log writer thread before each fsync. */
     @Override
     public CompletableFuture<Void> flush(long index) {
-        truncated.writesThrough();
+        truncated.onFlush();
         return CompletableFuture.completedFuture(null);
     }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class DurableFilesTest {
     private static final int LENGTH = 5_000_001;
 
-    /** A force alone would not do: it writes only what the system takes for changed. */
+    /** An fsync alone is not enough: it writes only the pages that the kernel considers dirty. */
     @Test
     @EnabledOnOs(OS.LINUX)
     void writesEveryByteAgainAndChangesNone(@TempDir Path directory) throws IOException {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class CloseStackTest {
 
     @Test
-    void closesTheYoungestFirstAndAllWhateverFails() {
+    void closesInReverseOrderAndContinuesAfterFailures() {
         List<String> closed = new ArrayList<>();
         CloseStack closing = new CloseStack();
         closing.add(() -> closed.add("first"));

@@ -38,7 +38,7 @@ class DataDirectoryTest {
     }
 
     @Test
-    void lendsItselfToOneProcessAtATime() {
+    void allowsOneProcessAtATime() {
         try (DataDirectory<String> directory = open()) {
             assertRefused(
                     ErrorCode.DATA_DIRECTORY_LOCKED,
@@ -69,11 +69,11 @@ class DataDirectoryTest {
     @Test
     void refusesTheDirectoryOfAnotherKindEvenIfItIsDamaged() throws IOException {
         DataDirectory.open(root, format("singer"), () -> "la").close();
-        assertRefused(ErrorCode.DATA_DIRECTORY_FOREIGN, "of something else");
+        assertRefused(ErrorCode.DATA_DIRECTORY_FOREIGN, "was not written by a");
 
         Path file = root.resolve("identity");
         Files.writeString(file, Files.readString(file).replace("la", "lo"));
-        assertRefused(ErrorCode.DATA_DIRECTORY_FOREIGN, "of something else");
+        assertRefused(ErrorCode.DATA_DIRECTORY_FOREIGN, "was not written by a");
     }
 
     @Test

@@ -28,13 +28,13 @@ class PortsTest {
     void aChangedAddressIsRefusedAndSaysWhatToDo() {
         for (Ports changed :
                 new Ports[] {new Ports(1, 7_401, 7_402), new Ports(7_400, 1, 7_402), new Ports(7_400, 7_401, 1)}) {
-            assertThatThrownBy(() -> changed.keeping("h", "Server s1", KNOWN, ", or start anew"))
+            assertThatThrownBy(() -> changed.keeping("h", "Server s1", KNOWN, ", or start a new server"))
                     .isInstanceOfSatisfying(
                             RingKvException.class,
                             failure -> assertThat(failure.code()).isEqualTo(ErrorCode.ADDRESS_CHANGED))
-                    .hasMessageContaining("Server s1 is known by the")
+                    .hasMessageContaining("Server s1 is registered with the")
                     .hasMessageContaining("configured with h:1")
-                    .hasMessageContaining("Configure the old address, or start anew");
+                    .hasMessageContaining("Configure the old address, or start a new server");
         }
         assertThatThrownBy(() -> Ports.ANY.keeping("elsewhere", "Server s1", KNOWN, ""))
                 .hasMessageContaining("h:7400")

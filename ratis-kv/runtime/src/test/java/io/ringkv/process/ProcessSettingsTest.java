@@ -8,15 +8,15 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ProcessSettingsTest {
-    /** The fear: a server of another machine is in the books for life under an address that everybody takes for his own. */
+    /** Guards against a remote server registering a loopback address permanently in the manager's state. */
     @Test
-    void whoJoinsAClusterElsewhereMustSayWhereItIsReached() {
+    void joiningARemoteClusterRequiresAReachableHost() {
         List<HostPort> elsewhere = HostPort.parseList("127.0.0.1:8400,10.0.0.1:8400");
 
         assertThatThrownBy(() -> ProcessSettings.checkReachableFrom(elsewhere, "server", "127.0.0.1"))
-                .hasMessageContaining("could be reached as 127.0.0.1 only")
+                .hasMessageContaining("would advertise the loopback address 127.0.0.1")
                 .hasMessageContaining("at 10.0.0.1:8400")
-                .hasMessageContaining("Set listen-host, or advertise-host");
+                .hasMessageContaining("Set listen-host or advertise-host");
         assertThatCode(() -> ProcessSettings.checkReachableFrom(elsewhere, "server", "10.0.0.2"))
                 .doesNotThrowAnyException();
         assertThatCode(() -> ProcessSettings.checkReachableFrom(

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ThreadsTest {
 
-    /** The fear: there is no memory outside of the heap for a moment, and nobody looks after the replicas any more. */
+    /** Guards against a temporary lack of direct memory ending the periodic supervision of replicas. */
     @Test
     void repeatsATaskThatFails() throws Exception {
         ScheduledThreadPoolExecutor timer = Threads.timer("test-timer");

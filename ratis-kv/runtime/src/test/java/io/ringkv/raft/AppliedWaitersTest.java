@@ -52,8 +52,8 @@ class AppliedWaitersTest {
         AppliedWaiters waiters = new AppliedWaiters(0);
         await(waiters, 7);
         waiters.stop();
-        waiters.goOn();
-        waiters.tellStopped();
+        waiters.resume();
+        waiters.failWaiters();
         await(waiters, 8);
         assertThat(ran).isEmpty();
         waiters.advance(8);

@@ -81,8 +81,8 @@ class FollowerLogIT {
     }
 
     /**
-     * The fear: appends of two connections overtake each other, one does not fit, and the follower never takes an entry again. It
-     * happened with fifty servers on two cores.
+     * Guards against appends from two connections overtaking each other, so that one fails and the follower never
+     * accepts an entry again.
      */
     @Test
     void takesEntriesAgainAfterOneThatDidNotFit() throws IOException {
@@ -93,8 +93,8 @@ class FollowerLogIT {
     }
 
     /**
-     * The fear: the connection breaks while a follower writes an entry through, the leader sends it again, and it is acknowledged as
-     * one that the follower knows; then all power fails.
+     * Guards against a lost write: the connection breaks while a follower fsyncs an entry, the leader resends it, the
+     * follower acknowledges it as already known, and then all power fails.
      */
     @Test
     void acknowledgesNoEntryThatIsNotOnDisk() throws IOException {
@@ -118,7 +118,7 @@ class FollowerLogIT {
         try {
             get(acknowledged);
         } catch (CompletionException e) {
-            // Nothing else may keep it from being acknowledged than that the leader had no majority for too long.
+            // The only acceptable failure is that the leader was without a majority for too long.
             assertThat(e.getCause())
                     .isInstanceOfSatisfying(
                             ProposalException.class,
@@ -127,8 +127,8 @@ class FollowerLogIT {
     }
 
     /**
-     * The fear: a follower looks at the term of an entry, gets no time, votes for another leader that lacks the entry, and then
-     * acknowledges it to the former one.
+     * Guards against a follower that checks the term of an entry, is descheduled, votes for a new leader that lacks the
+     * entry, and then acknowledges the entry to the former leader.
      */
     @Test
     void doesNotVoteWhileItTakesAnEntry() {
@@ -166,7 +166,7 @@ class FollowerLogIT {
         nodes.write(group, "b");
     }
 
-    /** The same fear; here a late call of its own leader makes the follower stand for election meanwhile. */
+    /** The same race, but a late request of its own leader makes the follower start an election meanwhile. */
     @Test
     void doesNotStandForElectionWhileItTakesAnEntry() throws Exception {
         nodes.create(group, 1, 2, 3);
@@ -219,9 +219,8 @@ class FollowerLogIT {
     }
 
     /**
-     * The fear: a leader writes the first entry of a group and reaches nobody; the next one writes another, commits it, and says
-     * so; the former takes its own entry for committed and no entry of the next any more. It happened with fifty servers on two
-     * cores.
+     * A leader writes the first entry of a group and reaches no follower. The next leader writes and commits another
+     * one. The former leader must not treat its own entry as committed and reject all later entries.
      */
     @Test
     void doesNotTakeItsOwnFirstEntryForTheOneThatWasCommitted() {

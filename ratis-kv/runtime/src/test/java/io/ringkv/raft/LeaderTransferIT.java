@@ -24,7 +24,10 @@ class LeaderTransferIT {
     @RegisterExtension
     private final RaftNodes nodes = new RaftNodes();
 
-    /** The fear: a leader that wanted to hand over to one it cannot reach goes on leading, and takes no writes any more. */
+    /**
+     * Guards against this failure: a leader that wanted to hand over to one it cannot reach goes on leading, and takes
+     * no writes any more.
+     */
     @Test
     void stepsDownWhenRatisLeavesATransferPending() throws Exception {
         nodes.startThree(group);

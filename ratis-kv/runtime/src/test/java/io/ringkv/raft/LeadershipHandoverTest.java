@@ -20,16 +20,16 @@ class LeadershipHandoverTest {
                 .containsExactly(2L, 3L, 1L);
     }
 
-    /** The fear: on an idle group one that died a moment ago has as much as any. */
+    /** Guards against this failure: on an idle group one that died a moment ago has as much as any. */
     @Test
-    void asksOfEqualsTheOneHeardLastFirst() {
+    void breaksTiesByTheMostRecentReply() {
         assertThat(handover.candidates(
                         List.of(new FollowerProgress(1, 100, 900), new FollowerProgress(2, 100, 10)), Set.of(1L, 2L)))
                 .containsExactly(2L, 1L);
     }
 
     @Test
-    void asksNobodyWhoIsSilent() {
+    void skipsUnresponsiveFollowers() {
         assertThat(handover.candidates(
                         List.of(new FollowerProgress(1, 100, 1_001), new FollowerProgress(2, 50, 1_000)),
                         Set.of(1L, 2L)))
@@ -38,14 +38,14 @@ class LeadershipHandoverTest {
     }
 
     @Test
-    void takesNobodyForSilentWhoWasNotAskedYetAsHeartbeatsAreRare() {
+    void allowsForLongHeartbeatIntervals() {
         assertThat(new LeadershipHandover(() -> 0, 10_000)
                         .candidates(List.of(new FollowerProgress(1, 100, 2_500)), Set.of(1L)))
                 .containsExactly(1L);
     }
 
     @Test
-    void asksNobodyWhoIsNotAVoterYet() {
+    void skipsFollowersThatAreNotVotersYet() {
         assertThat(handover.candidates(
                         List.of(new FollowerProgress(1, 100, 0), new FollowerProgress(2, 50, 0)), Set.of(2L, 3L)))
                 .containsExactly(2L);

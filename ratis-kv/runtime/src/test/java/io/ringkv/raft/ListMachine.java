@@ -25,13 +25,13 @@ public final class ListMachine extends LogStateMachine {
     final List<Long> readyTerms = new CopyOnWriteArrayList<>();
     final AtomicInteger refused = new AtomicInteger();
 
-    /** Open while the disk hangs: nothing is written through. */
+    /** Open while the disk hangs: nothing is fsynced. */
     public volatile CountDownLatch hanging = new CountDownLatch(0);
 
     /** Open while nothing is applied, as in a replay that takes long. */
     public volatile CountDownLatch replaying = new CountDownLatch(0);
 
-    /** Whether whoever looks after it would have thought that nobody puts a received snapshot in place, while it was done. */
+    /** Whether a supervisor would have seen the machine as stuck in a pause while a received snapshot was loading. */
     volatile boolean wasPausedWhileLoading;
 
     public final AtomicInteger waiting = new AtomicInteger();
@@ -73,7 +73,7 @@ public final class ListMachine extends LogStateMachine {
         return position + " " + value;
     }
 
-    /** Called by the thread that writes the log, before it writes through. */
+    /** Called by the log writer thread before each fsync. */
     @Override
     public CompletableFuture<Void> flush(long index) {
         waiting.incrementAndGet();

@@ -32,16 +32,19 @@ final class PendingConfigurationTest {
     @Test
     void isTakenOnceAndOnlyTheNewest() {
         take();
-        told.tell(new LogPosition(1, 5), new byte[] {5});
-        told.tell(new LogPosition(2, 9), new byte[] {9});
-        told.tell(new LogPosition(1, 7), new byte[] {7});
+        told.offer(new LogPosition(1, 5), new byte[] {5});
+        told.offer(new LogPosition(2, 9), new byte[] {9});
+        told.offer(new LogPosition(1, 7), new byte[] {7});
         take();
         take();
 
         assertThat(taken).containsExactly(9L);
     }
 
-    /** The fear: it comes with a snapshot that is being loaded, for minutes, and entries, votes and the sender wait with it. */
+    /**
+     * Guards against this failure: it comes with a snapshot that is being loaded, for minutes, and entries, votes and
+     * the sender wait with it.
+     */
     @Test
     void comesWithoutWaitingForTheState(@TempDir Path directory) {
         ListMachine machine = new ListMachine(directory, SnapshotSchedule.DEFAULT);

@@ -133,7 +133,7 @@ class RaftNodeIT {
     }
 
     @Test
-    void saysOfAnEntryAppendedByALeaderThatStepsDownThatItsFateIsUnknown() throws IOException {
+    void reportsAnUnknownOutcomeWhenTheLeaderStepsDownAfterTheAppend() throws IOException {
         nodes.startThree(group);
         RaftDivision leader = nodes.awaitLeader(group);
         cutAppends.set(true);
@@ -240,8 +240,8 @@ class RaftNodeIT {
     }
 
     /**
-     * The fear: a leader logs a new voter, tells one follower and dies for good. That follower must lead, and needs the vote of
-     * the new one, which does not know yet that it has one: it would refuse for ever.
+     * A leader logs a new voter, replicates that to one follower and dies permanently. That follower needs the vote of
+     * the new member, which does not know yet that it is a voter and must not refuse indefinitely.
      */
     @Test
     void letsANewVoterVoteThatWasNotToldOfItBeforeTheLeaderDied() throws IOException {
@@ -267,8 +267,8 @@ class RaftNodeIT {
     }
 
     /**
-     * The fear: a member that was removed and let in anew votes by the beginning of the log, in which it is still a voter, and elects
-     * one that was replaced since: what was acknowledged meanwhile is gone.
+     * A member that was removed and is being added again must not vote under the old configuration at the start of its
+     * log. It could elect a replaced member, which would lose all writes acknowledged since.
      */
     @Test
     void givesNoVoteByConfigurationsThatMeanWhatItWasBefore() throws IOException {
@@ -291,14 +291,17 @@ class RaftNodeIT {
         CompletableFuture<Void> unused = leader.changeVoters(nodes.members(1, 3), nodes.members(1, 2, 3));
         await("a beginning of the log", () -> joining.state().voters().contains(2L));
 
-        joining.candidacy().takePartUntold(RaftIds.peer(1));
+        joining.elections().activateUninformedVoter(RaftIds.peer(1));
         assertThat(joining.state().running()).isFalse();
 
         lastFor2.set(Long.MAX_VALUE);
         await("a voter that takes part", () -> joining.state().running());
     }
 
-    /** The fear: what a new member acknowledges at the address of a dead one counts as the dead one's, and a write is on one disk only. */
+    /**
+     * Guards against this failure: what a new member acknowledges at the address of a dead one counts as the dead
+     * one's, and a write is on one disk only.
+     */
     @Test
     void doesNotAnswerInThePlaceOfOneWhoseAddressItHas() throws IOException {
         nodes.startThree(group);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * none, and those it leaves running are stopped. Members are numbered from 1.
  */
 public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
-    /** Nobody else takes a port while its node is stopped. */
+    /** Keeps each port reserved while its node is stopped. */
     private static final AtomicInteger NEXT_PORT = new AtomicInteger(Integer.getInteger("test.first-port", 20_000));
 
     @SuppressWarnings("NullAway.Init") // set before each test
@@ -168,8 +168,8 @@ public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
     }
 
     /**
-     * Has whoever leads write a value that is not there yet. A leader may lose its place at any time on a busy machine; then the next
-     * one writes it, unless it has it.
+     * Writes a new value through the current leader. On a busy machine leadership may change at any time; the next
+     * leader then writes the value unless it already has it.
      */
     public void write(GroupId group, String value) {
         AtomicBoolean isDoubtful = new AtomicBoolean();

@@ -19,27 +19,28 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Everything that can be configured of a manager. The text here is what conf/manager.yaml and --help say. */
+/** The settings of a manager. {@code conf/manager.yaml} and {@code --help} are generated from these definitions. */
 public final class ManagerSettings {
 
     static final Setting<Path> DATA = Setting.of(
             "data",
             SettingTypes.path(),
             Path.of("data/manager"),
-            "Directory of everything this manager keeps. One process at a time; made if missing.");
+            "Data directory of this manager; created if missing. Only one process can use it at a" + " time.");
 
     static final Setting<String> LABEL = Setting.of(
             "label",
             SettingTypes.text(),
             "",
-            "Name for people, such as m1. Empty: one is chosen when the cluster is created.");
+            "Human-readable name, such as m1. If empty, one is chosen when the cluster is created.");
 
     static final Setting<List<String>> JOIN = Setting.of(
             "join",
             SettingTypes.listOf(SettingTypes.text()),
             List.of(),
-            "Client addresses of any managers or servers of a cluster in which this manager shall stand by: it becomes a"
-                    + " member when one is down or an operator adds it. Empty: it waits for cluster bootstrap.");
+            "Client addresses of any managers or servers of an existing cluster, which this manager"
+                    + " joins as a standby. It becomes a member when a member is down or an operator adds it. If"
+                    + " empty, the manager waits for cluster bootstrap.");
 
     static final Setting<String> LISTEN_HOST = ProcessSettings.LISTEN_HOST;
 
@@ -47,119 +48,125 @@ public final class ManagerSettings {
             "advertise-host",
             SettingTypes.text(),
             "",
-            "Host under which servers, clients and other managers reach this one; fixed once the cluster exists. Empty: as"
-                    + " listen-host.");
+            "Host at which servers, clients and other managers reach this manager. Cannot be changed"
+                    + " once the cluster exists. If empty, listen-host is used.");
 
     static final Setting<Integer> BASE_PORT = Setting.of(
             "base-port",
             SettingTypes.integer(0, 65_533),
             8_400,
-            "First port: +0 clients and operators, +1 servers, +2 Raft. 0: any free ports, written to run.json.");
+            "First of three ports: +0 for clients and operators, +1 for servers, +2 for Raft. With 0,"
+                    + " free ports are chosen and written to run.json.");
 
     static final Setting<Duration> TICK = Setting.of(
                     "liveness.tick",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofSeconds(10)),
                     Duration.ofMillis(500),
-                    "How often the leader looks at who is silent. A tick counts twice its length at most, so that the leader"
-                            + " accuses nobody of its own sleep.")
-            .withEffects("work without effect", "silence is noticed late");
+                    "How often the leading manager checks for missed heartbeats. One tick counts as at most"
+                            + " twice this interval, so that a pause of the manager itself does not make servers look"
+                            + " unresponsive.")
+            .withEffects("unnecessary work", "unresponsive servers are detected late");
 
     static final Setting<Duration> SUSPECT_AFTER = Setting.of(
                     "suspect-after",
                     SettingTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(10)),
                     Duration.ofSeconds(3),
-                    "A server silent for so long is shown as SUSPECT; nothing is done about it yet.")
-            .withEffects("every pause of a garbage collector shows", "people learn late");
+                    "A server that sends no heartbeat for this long is shown as SUSPECT. No action is taken" + " yet.")
+            .withEffects("every garbage collection pause is reported", "operators learn of failures late");
 
     static final Setting<Duration> DOWN_AFTER = Setting.of(
                     "down-after",
                     SettingTypes.duration(Duration.ofMillis(200), Duration.ofHours(24)),
                     Duration.ofSeconds(60),
-                    "A server silent for so long is declared DOWN. If more than a third fall silent at once, not before ten"
-                            + " times as long.")
+                    "A server that sends no heartbeat for this long is declared DOWN. If more than a third of"
+                            + " the servers become unresponsive at once, the manager waits ten times as long.")
             .withEffects(
-                    "a restart costs a copy of all the server's data",
-                    "shards have a replica less for long after a crash");
+                    "a restart causes all of the server's data to be copied",
+                    "shards stay under-replicated for longer after a crash");
 
     static final Setting<Duration> REPLACE_AFTER = Setting.of(
                     "member.replace-after",
                     SettingTypes.duration(Duration.ofMillis(200), Duration.ofHours(24)),
                     Duration.ofMillis(RosterLimits.USUAL.replaceAfterMillis()),
-                    "A member of the manager group that does not answer its leader for so long is DOWN, and a standby takes"
-                            + " its place.")
-            .withEffects("a restart costs a member its place", "the group survives a loss less for long after a crash");
+                    "A member of the manager group that does not respond to its leader for this long is"
+                            + " declared DOWN and is replaced by a standby.")
+            .withEffects(
+                    "a member is replaced when it restarts",
+                    "the group tolerates one failure fewer for longer after a crash");
 
     static final Setting<Duration> MEMBER_TIMEOUT = Setting.of(
                     "member.change-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
                     Duration.ofMillis(RosterLimits.USUAL.changeMillis()),
-                    "A change of one member that takes longer is given up.")
-            .withEffects("members are never added because of an election", "what hangs is noticed late");
+                    "Timeout for adding or removing one member of the manager group.")
+            .withEffects("an election is enough to make adding a member fail", "a stuck change is detected late");
 
     static final Setting<Integer> CHANGES_PER_SERVER = Setting.of(
                     "operation.per-server",
                     SettingTypes.integer(1, 100),
                     OperationLimits.USUAL.changesPerServer(),
-                    "Most replicas that one server gives away or is given at a time.")
+                    "Maximum number of replicas that move to or from one server at a time.")
             .withUnit("replicas")
-            .withEffects("repair and balance take long", "clients feel the copying");
+            .withEffects("repair and rebalancing are slow", "copying slows down client requests");
 
     static final Setting<Integer> CHANGES_PER_CLUSTER = Setting.of(
                     "operation.per-cluster",
                     SettingTypes.integer(1, 1_000),
                     OperationLimits.USUAL.changesPerCluster(),
-                    "Most shards whose replicas change at a time, altogether; more in a large cluster, see"
-                            + " operation.servers-per-change.")
+                    "Maximum number of shards in the cluster whose replicas change at a time. The limit is"
+                            + " higher in a large cluster; see operation.servers-per-change.")
             .withUnit("shards")
-            .withEffects("repair and balance take long", "the network is full of copies");
+            .withEffects("repair and rebalancing are slow", "copying saturates the network");
 
     static final Setting<Integer> TRANSFERS_PER_CLUSTER = Setting.of(
                     "operation.leader-transfers",
                     SettingTypes.integer(1, 1_000),
                     OperationLimits.USUAL.transfersPerCluster(),
-                    "Most shards whose leader is moved at a time, altogether; more in a large cluster, see"
-                            + " operation.servers-per-change.")
+                    "Maximum number of concurrent leadership transfers in the cluster. The limit is higher in"
+                            + " a large cluster; see operation.servers-per-change.")
             .withUnit("shards")
-            .withEffects("leaders are evened out slowly", "many shards pause for a moment at once");
+            .withEffects("leaders are rebalanced slowly", "many shards pause briefly at the same time");
 
     static final Setting<Integer> SERVERS_PER_CHANGE = Setting.of(
                     "operation.servers-per-change",
                     SettingTypes.integer(1, 100_000),
                     OperationLimits.USUAL.serversPerChange(),
-                    "One shard may change at a time for each so many living servers, where that is more than"
-                            + " operation.per-cluster or operation.leader-transfers say.")
+                    "Allows one concurrent shard change per this many live servers, if that gives a higher"
+                            + " limit than operation.per-cluster or operation.leader-transfers.")
             .withUnit("servers")
-            .withEffects("the network is full of copies", "repair and balance take long in large clusters");
+            .withEffects("copying saturates the network", "repair and rebalancing are slow in large clusters");
 
     static final Setting<Duration> ADD_TIMEOUT = Setting.of(
                     "operation.add-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(24)),
                     Duration.ofMillis(DriverLimits.USUAL.addMillis()),
-                    "A new replica must have all data of its shard after so long, and 1 s more for each 4 MiB of it, or the"
-                            + " operation is undone and tried again.")
-            .withEffects("replicas are not copied over slow links", "a copy that hangs is noticed late");
+                    "Time within which a new replica must have all data of its shard, plus 1 s for each 4 MiB"
+                            + " of data. Otherwise the operation is rolled back and retried.")
+            .withEffects("replicas cannot be copied over slow links", "a stuck copy is detected late");
 
     static final Setting<Duration> STEP_TIMEOUT = Setting.of(
                     "operation.step-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
                     Duration.ofMillis(DriverLimits.USUAL.stepMillis()),
-                    "The same for every other step of an operation.")
-            .withEffects("operations are undone because of an election", "what hangs is noticed late");
+                    "Timeout for each step of an operation other than copying a replica. When it expires, the"
+                            + " operation is rolled back and retried.")
+            .withEffects("an election is enough to roll an operation back", "a stuck step is detected late");
 
     static final Setting<Duration> RETRY_AFTER = Setting.of(
                     "operation.retry-after",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(24)),
                     Duration.ofMillis(OperationSettings.USUAL.retryAfterMillis()),
-                    "A shard on which an operation has failed is left alone for so long.")
-            .withEffects("what cannot succeed is tried for ever", "repair waits");
+                    "How long the manager waits after a failed operation before it starts another one on that"
+                            + " shard.")
+            .withEffects("operations that cannot succeed are retried constantly", "repairs are delayed");
 
     static final Setting<Duration> BALANCE_AFTER = Setting.of(
                     "operation.balance-after",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofHours(24)),
                     Duration.ofMillis(OperationSettings.USUAL.calmMillis()),
-                    "Replicas and leaders are evened out when no server has come, gone or started anew for so long. Repairs do"
-                            + " not wait.")
-            .withEffects("leaders move while servers are restarted in turn", "a new server stays empty for long");
+                    "Replicas and leaders are rebalanced only after no server has joined, left or restarted"
+                            + " for this long. Repairs do not wait.")
+            .withEffects("leaders move during a rolling restart", "a new server stays empty for longer");
 
     static final Setting<Duration> ELECTION_TIMEOUT_MIN = ProcessSettings.ELECTION_TIMEOUT_MIN;
 
@@ -169,16 +176,19 @@ public final class ManagerSettings {
                     "disk.free-space-min",
                     SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
                     ByteSize.ofMebibytes(64),
-                    "The manager's log is not opened with less free disk space than this.")
+                    "Minimum free disk space for opening the manager's log.")
             .withEffects(
-                    "the disk fills up while the manager runs", "the manager does not start although there is room");
+                    "the disk fills up while the manager runs",
+                    "the manager does not start although there is enough space");
 
     static final Setting<Duration> STOP_TIMEOUT = Setting.of(
                     "stop-timeout",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofMinutes(5)),
                     Duration.ofSeconds(3),
-                    "How long handing leadership away may take when the process stops in good order.")
-            .withEffects("the others wait for an election", "the stop takes long when no other manager can lead");
+                    "Maximum time for transferring leadership during a graceful shutdown.")
+            .withEffects(
+                    "the other managers have to wait for an election",
+                    "the shutdown is slow when no other manager can lead");
 
     static final Setting<Integer> EVENT_LOOP_THREADS = ProcessSettings.EVENT_LOOP_THREADS;
 
@@ -217,7 +227,7 @@ public final class ManagerSettings {
     }
 
     /**
-     * What the values mean for a process.
+     * Converts the loaded values to the configuration of a manager process.
      *
      * @throws io.ringkv.common.error.RingKvException {@code INVALID_CONFIG_VALUE} if two of them contradict each other
      */

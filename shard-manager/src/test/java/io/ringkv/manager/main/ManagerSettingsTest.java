@@ -28,7 +28,7 @@ class ManagerSettingsTest {
         }
 
         assertThat(Files.readString(DOCUMENT))
-                .as("conf/manager.yaml; write it anew with -Dringkv.regenerate=true")
+                .as("conf/manager.yaml; regenerate it with -Dringkv.regenerate=true")
                 .isEqualTo(expected);
     }
 

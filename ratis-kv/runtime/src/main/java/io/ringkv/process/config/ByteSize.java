@@ -22,17 +22,17 @@ public record ByteSize(long bytes) implements Comparable<ByteSize> {
         }
     }
 
-    /** So many bytes. */
+    /** A size in bytes. */
     public static ByteSize ofBytes(long bytes) {
         return new ByteSize(bytes);
     }
 
-    /** So many times 1024 bytes. */
+    /** A size in KiB. */
     public static ByteSize ofKibibytes(long kibibytes) {
         return new ByteSize(Math.multiplyExact(kibibytes, 1L << SHIFT_PER_UNIT));
     }
 
-    /** So many times 1024 KiB. */
+    /** A size in MiB. */
     public static ByteSize ofMebibytes(long mebibytes) {
         return new ByteSize(Math.multiplyExact(mebibytes, 1L << (2 * SHIFT_PER_UNIT)));
     }
@@ -53,7 +53,7 @@ public record ByteSize(long bytes) implements Comparable<ByteSize> {
         int shift = UNITS.indexOf(matcher.group(2)) * SHIFT_PER_UNIT;
         long number = Long.parseLong(matcher.group(1));
         if (number > Long.MAX_VALUE >> shift) {
-            throw new IllegalArgumentException("\"" + text + "\" is more bytes than 63 bits can count");
+            throw new IllegalArgumentException("\"" + text + "\" is too large (limit: 2^63 - 1 bytes)");
         }
         return new ByteSize(number << shift);
     }

@@ -17,7 +17,7 @@ public final class Config {
         this.entries = new HashMap<>(entries);
     }
 
-    /** The configuration in which everything has its default. */
+    /** Returns the configuration in which every setting has its default. */
     public static Config defaults(Settings settings) {
         return new ConfigLoader(settings).load();
     }

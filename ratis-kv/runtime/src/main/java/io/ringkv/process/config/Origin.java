@@ -8,10 +8,10 @@ package io.ringkv.process.config;
  */
 public record Origin(Kind kind, String place) {
 
-    /** The origin of what nobody set. */
+    /** The origin of a value that no source sets. */
     public static final Origin DEFAULT = new Origin(Kind.DEFAULT, "");
 
-    /** Sorts of places, each winning over those before it. */
+    /** The sources of values; each overrides those before it. */
     public enum Kind {
         DEFAULT("default"),
         FILE("file"),

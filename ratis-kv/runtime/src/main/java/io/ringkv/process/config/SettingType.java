@@ -1,7 +1,7 @@
 package io.ringkv.process.config;
 
 /**
- * How the values of a setting are written. See {@link SettingTypes} for the usual ones.
+ * Parses and formats the values of a setting. See {@link SettingTypes} for the implementations.
  *
  * @param <T> type of the value
  */

@@ -38,10 +38,10 @@ public final class SettingTypes {
         public T parse(String text) {
             T value = type.parse(text);
             if (value.compareTo(least) < 0) {
-                throw new IllegalArgumentException("the least is " + type.format(least));
+                throw new IllegalArgumentException("the minimum is " + type.format(least));
             }
             if (value.compareTo(most) > 0) {
-                throw new IllegalArgumentException("the most is " + type.format(most));
+                throw new IllegalArgumentException("the maximum is " + type.format(most));
             }
             return value;
         }
@@ -99,7 +99,7 @@ public final class SettingTypes {
                     values.forEach(value -> joined.add(type.format(value)));
                     return joined.toString();
                 },
-                "a list, separated by commas, of: " + type.expected());
+                "a comma-separated list of: " + type.expected());
     }
 
     private static <T> List<T> parseList(String text, SettingType<T> type) {

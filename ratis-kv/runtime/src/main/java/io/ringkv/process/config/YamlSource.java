@@ -123,7 +123,7 @@ final class YamlSource {
         }
         Value earlier = values.putIfAbsent(key, value);
         if (earlier != null) {
-            throw invalid(where, key, "it was set before, in line " + earlier.line());
+            throw invalid(where, key, "it is already set in line " + earlier.line());
         }
     }
 

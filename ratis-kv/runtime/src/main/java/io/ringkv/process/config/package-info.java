@@ -1,8 +1,8 @@
 /**
- * Configuration: typed settings, where their values come from, and the commented file of all defaults.
+ * Typed settings, and the loading of their values from flags, environment variables and a YAML file.
  *
- * <p>A flag wins over the environment, the environment over the file, the file over the default. An unknown key is an
- * error, because a misspelt one would silently have no effect.
+ * <p>A flag overrides the environment, the environment overrides the file, and the file overrides the default. An
+ * unknown key is an error, because a misspelled one would otherwise be ignored silently.
  */
 @NullMarked
 package io.ringkv.process.config;

@@ -17,17 +17,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends calls whose request does not arrive whole within a time. gRPC keeps the beginning of a message until its end has come, for as long
- * as that takes: some thousand of them would fill the memory. For methods that take one request. Thread-safe.
+ * Cancels calls whose request does not arrive completely within a timeout. gRPC buffers a partial message indefinitely,
+ * so a few thousand of them would exhaust memory. Applies to methods that take a single request. Thread-safe.
  */
 public final class ArrivalLimit implements ServerInterceptor {
     private final EventLoopGroup loops;
     private final long millisMax;
 
     /**
-     * Looks after services.
+     * Creates the interceptor.
      *
-     * @param loops where the listener lives
+     * @param loops the event loops of the listener
      */
     public ArrivalLimit(EventLoopGroup loops, long millisMax) {
         this.loops = loops;
@@ -63,7 +63,7 @@ public final class ArrivalLimit implements ServerInterceptor {
         };
     }
 
-    /** For the rest of one request. On the call's own loop, as a call is for one thread at a time. */
+    /** The timeout of one call. Confined to the call's event loop, because a call is not thread-safe. */
     private final class Wait {
         private final ServerCall<?, ?> call;
         private boolean isOver;

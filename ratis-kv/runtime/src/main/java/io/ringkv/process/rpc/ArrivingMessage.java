@@ -5,8 +5,8 @@ import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 
 /**
- * How much of a message of one call is here before all of it is: gRPC keeps the beginning until the end has come, for as long
- * as that takes, and tells nobody. Read by any thread, written by the transport's.
+ * Counts the bytes of a call's partially received message. gRPC buffers them indefinitely and does not report them.
+ * Written by the transport thread, read by any thread.
  */
 public final class ArrivingMessage extends ServerStreamTracer {
     private static final Context.Key<ArrivingMessage> KEY = Context.key("ringkv-arriving-message");
@@ -22,7 +22,10 @@ public final class ArrivingMessage extends ServerStreamTracer {
 
     private ArrivingMessage() {}
 
-    /** That of the call which is being started on this thread; one that stays empty if its listener does not count. */
+    /**
+     * Returns the counter of the call that is being started on this thread, or one that stays 0 if the listener does
+     * not count.
+     */
     public static ArrivingMessage ofThisCall() {
         ArrivingMessage present = KEY.get();
         return present == null ? new ArrivingMessage() : present;

@@ -29,34 +29,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The part of the service Cluster that servers and managers have in common: who they are, and the shard map, once or as a
- * subscription. What the state of the cluster is, a subclass says.
+ * Implements the part of the {@code Cluster} service that servers and managers share: the process identity, and the
+ * shard map as a single reply or a subscription. A subclass provides the cluster status.
  *
- * <p>Subscribers get a sign of life every 2 s. Safe for use by any thread.
+ * <p>Subscribers get a heartbeat every 2 s. Thread-safe.
  */
 public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase implements AutoCloseable {
 
-    private static final long LIFE_SIGN_MILLIS = 2_000;
+    private static final long HEARTBEAT_MILLIS = 2_000;
     private static final int WATCHERS_MAX = 10_000;
 
     private final ShardMapPublisher maps;
     private final Supplier<ProcessIdentity> identity;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
-    private final ScheduledFuture<?> lifeSigns;
-    private final Runnable onChange = this::tellAll;
+    private final ScheduledFuture<?> heartbeats;
+    private final Runnable onChange = this::sendChanges;
 
     /**
-     * Starts the signs of life.
+     * Starts sending heartbeats to subscribers.
      *
-     * @param identity who answers here, now
-     * @param timer runs a short task every 2 s, such as an event loop
+     * @param identity supplies the current identity of this process
+     * @param timer runs a short task every 2 s; may be an event loop
      */
     protected ClusterServiceBase(
             ShardMapPublisher maps, Supplier<ProcessIdentity> identity, ScheduledExecutorService timer) {
         this.maps = Objects.requireNonNull(maps, "maps");
         this.identity = Objects.requireNonNull(identity, "identity");
-        this.lifeSigns =
-                timer.scheduleWithFixedDelay(this::signLife, LIFE_SIGN_MILLIS, LIFE_SIGN_MILLIS, TimeUnit.MILLISECONDS);
+        this.heartbeats = timer.scheduleWithFixedDelay(
+                this::sendHeartbeats, HEARTBEAT_MILLIS, HEARTBEAT_MILLIS, TimeUnit.MILLISECONDS);
         maps.addListener(onChange);
     }
 
@@ -81,7 +81,7 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
             if (watchers.size() >= WATCHERS_MAX) {
                 throw new RingKvException(
                         ErrorCode.TOO_MANY_CONNECTIONS,
-                        "This process has " + WATCHERS_MAX + " subscribers of the shard map, as many as it takes");
+                        "This process has " + WATCHERS_MAX + " shard map subscribers, which is the limit");
             }
         } catch (RingKvException e) {
             updates.onError(FailureStatus.toStatus(e));
@@ -103,7 +103,9 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
         Unary.answer(status(request), reply);
     }
 
-    /** The state of the cluster as seen from here, or by whoever knows better; the caller means this cluster. */
+    /**
+     * Returns the cluster status, from this process or one that is better informed. The cluster id is already checked.
+     */
     protected abstract CompletionStage<ClusterStatus> status(GetStatusRequest request);
 
     @Override
@@ -112,18 +114,18 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
         reply.onCompleted();
     }
 
-    /** Ends all subscriptions with SHUTTING_DOWN and the signs of life. */
+    /** Stops the heartbeats and ends all subscriptions with SHUTTING_DOWN. */
     @Override
     public void close() {
         maps.removeListener(onChange);
-        lifeSigns.cancel(false);
+        heartbeats.cancel(false);
         for (Watcher watcher : watchers) {
             watcher.end(new RingKvException(ErrorCode.SHUTTING_DOWN, "This process is about to stop"));
         }
     }
 
     /**
-     * Checks what a caller believes to be its cluster.
+     * Checks the cluster id that a caller has sent.
      *
      * @param claimed 16 bytes, or none if the caller does not know yet
      * @throws RingKvException WRONG_CLUSTER, or MALFORMED_FRAME
@@ -133,53 +135,53 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
         if (!claimed.isEmpty() && !own.isEmpty() && !claimed.equals(own)) {
             throw new RingKvException(
                     ErrorCode.WRONG_CLUSTER,
-                    "This process belongs to cluster " + IdMessages.clusterId(own) + "; the caller means "
+                    "This process belongs to cluster " + IdMessages.clusterId(own) + ", but the request is for cluster "
                             + IdMessages.clusterId(claimed));
         }
     }
 
     private static RingKvException notBootstrapped() {
-        return new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "This process knows no shard map yet");
+        return new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "This process has no shard map yet");
     }
 
-    private void tellAll() {
-        watchers.forEach(watcher -> watcher.tell(false));
+    private void sendChanges() {
+        watchers.forEach(watcher -> watcher.send(false));
     }
 
-    private void signLife() {
-        watchers.forEach(watcher -> watcher.tell(true));
+    private void sendHeartbeats() {
+        watchers.forEach(watcher -> watcher.send(true));
     }
 
-    /** One subscriber, and what it was told. Its lock serializes what is sent to it. */
+    /** One subscriber and the versions that it has been sent. Its lock serializes the sends. */
     private final class Watcher {
 
         private final ServerCallStreamObserver<ShardMapUpdate> updates;
-        private long toldRingEpoch;
-        private long toldLeaderVersion;
+        private long sentRingEpoch;
+        private long sentLeaderVersion;
         private boolean ended;
 
         Watcher(ServerCallStreamObserver<ShardMapUpdate> updates, long knownRingEpoch) {
             this.updates = updates;
-            this.toldRingEpoch = knownRingEpoch;
+            this.sentRingEpoch = knownRingEpoch;
             updates.setOnCancelHandler(this::forget);
-            updates.setOnReadyHandler(() -> tell(false));
+            updates.setOnReadyHandler(() -> send(false));
         }
 
         void start() {
-            tell(true);
+            send(true);
         }
 
-        /** Sends what is new, as soon as the connection takes it. */
-        synchronized void tell(boolean evenIfNothing) {
+        /** Sends any changes if the stream is ready for more. */
+        synchronized void send(boolean evenIfNothing) {
             if (ended || !updates.isReady()) {
                 return;
             }
-            ShardMapPublisher.Changes changes = maps.changesSince(toldRingEpoch, toldLeaderVersion);
+            ShardMapPublisher.Changes changes = maps.changesSince(sentRingEpoch, sentLeaderVersion);
             if (changes.isEmpty() && !evenIfNothing) {
                 return;
             }
-            toldRingEpoch = changes.ringEpoch();
-            toldLeaderVersion = changes.leaderVersion();
+            sentRingEpoch = changes.ringEpoch();
+            sentLeaderVersion = changes.leaderVersion();
             updates.onNext(changes.toMessage());
         }
 

@@ -9,8 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A listening socket with a limit of connections: one more is closed as soon as it is there, before it has cost anything.
- * What is not accepted at all would wait in the system's queue, where its owner cannot tell it from a server that hangs.
+ * A listening socket that limits the number of connections. A connection above the limit is accepted and closed at
+ * once, before it uses any resources. If it were left in the accept queue, the client could not tell this from a hung
+ * server.
  */
 public final class LimitedServerChannel extends NioServerSocketChannel {
     private static final Logger LOG = LoggerFactory.getLogger(LimitedServerChannel.class);

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One listener. It is bound first, so that its port is known, and serves when there are services: until then calls are refused
- * with {@code STARTING}, which clients take as a reason to try again. (To say that the method is unknown, as gRPC would, sends
- * them away for good.) Made and closed by one thread.
+ * A gRPC server on one port. The port is bound first, so that its number is known, and the services are added later.
+ * Until then calls fail with {@code STARTING}, which clients retry; they would not retry gRPC's "unknown method".
+ * Created and closed by one thread.
  */
 public final class Listener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
@@ -50,7 +50,7 @@ public final class Listener implements AutoCloseable {
      */
     private static final int CALLS_PER_CONNECTION_MAX = 128;
 
-    /** Probes more often than this are refused by the listener. */
+    /** The listener rejects keep-alive pings at shorter intervals. */
     private static final long KEEP_ALIVE_PERMITTED_MILLIS = 1_000;
 
     private final Registry registry = new Registry();
@@ -69,7 +69,7 @@ public final class Listener implements AutoCloseable {
     /**
      * Binds the port; 0 is any free one.
      *
-     * @param name name of the door for messages
+     * @param name name of the port, for error messages
      * @param messageBytesMax a longer message ends its call without being read
      * @throws RingKvException {@code PORT_IN_USE} if it cannot be listened on
      */
@@ -78,7 +78,7 @@ public final class Listener implements AutoCloseable {
             return new Listener(host, port, messageBytesMax, loops);
         } catch (IOException e) {
             throw new RingKvException(
-                    ErrorCode.PORT_IN_USE, "The " + name + " port " + host + ":" + port + " cannot be listened on", e);
+                    ErrorCode.PORT_IN_USE, "Cannot listen on the " + name + " port " + host + ":" + port, e);
         }
     }
 
@@ -105,7 +105,10 @@ public final class Listener implements AutoCloseable {
         return server.getPort();
     }
 
-    /** From now on calls go to these services. Requests must arrive within 10 s, but for services with streams, which see to it themselves. */
+    /**
+     * Starts routing calls to these services. A request must arrive within 10 s, except for services with client
+     * streams, which enforce their own timeouts.
+     */
     public void serve(ServerServiceDefinition... services) {
         registry.serve(Stream.of(services).map(this::limited).toList());
     }
@@ -124,7 +127,7 @@ public final class Listener implements AutoCloseable {
         if (!server.awaitTermination(CALLS_END_MILLIS, TimeUnit.MILLISECONDS)) {
             server.shutdownNow();
             if (!server.awaitTermination(END_MILLIS, TimeUnit.MILLISECONDS)) {
-                LOG.warn("event=door-lingers port={}", server.getPort());
+                LOG.warn("event=listener-close-timeout port={}", server.getPort());
             }
         }
     }

@@ -19,13 +19,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest shard map a process knows, with the leaders last heard of, and who wants to be told of changes.
+ * Holds the latest shard map and leader hints of a process, and notifies listeners of changes.
  *
- * <p>Listeners are only told <em>that</em> something changed and ask for {@link #changesSince}: a slow one skips what lies
- * between instead of collecting it. A bounded number of earlier maps is kept, so that the answer is a small difference
- * where possible.
+ * <p>Listeners are only told <em>that</em> something changed, and then call {@link #changesSince}, so a slow listener
+ * skips intermediate states instead of queueing them. A bounded history of maps allows a small diff as the answer where
+ * possible.
  *
- * <p>Safe for use by any thread. Listeners run on the thread that brings the news, without a lock held.
+ * <p>Thread-safe. Listeners run on the publishing thread, without a lock held.
  */
 public final class ShardMapPublisher {
 
@@ -39,7 +39,7 @@ public final class ShardMapPublisher {
     private volatile @Nullable ShardMap current;
     private volatile long leaderVersion;
 
-    /** Knows nothing yet. */
+    /** Creates a publisher without a map. */
     public ShardMapPublisher() {}
 
     /** The newest map; empty before the first. */
@@ -48,10 +48,10 @@ public final class ShardMapPublisher {
     }
 
     /**
-     * Takes a map, if its ring epoch is above that of the newest one.
+     * Publishes a map if its ring epoch is above the current one.
      *
-     * @return whether it was news
-     * @throws IllegalArgumentException if it is of another cluster
+     * @return whether the map was newer
+     * @throws IllegalArgumentException if it belongs to another cluster
      */
     public boolean publish(ShardMap map) {
         synchronized (lock) {
@@ -77,9 +77,9 @@ public final class ShardMapPublisher {
     }
 
     /**
-     * Takes a hint about the leader of a shard, unless one of a higher term is known.
+     * Records the leader of a shard, unless a leader of a higher term is known.
      *
-     * @return whether it was news
+     * @return whether the hint was new
      */
     public boolean leaderHeard(ShardId shard, ServerId leader, long term) {
         synchronized (lock) {
@@ -94,7 +94,7 @@ public final class ShardMapPublisher {
         return true;
     }
 
-    /** The leader of a shard as last heard of. */
+    /** The last known leader of a shard. */
     public Optional<LeaderNews> leader(ShardId shard) {
         synchronized (lock) {
             return Optional.ofNullable(leaders.get(shard));
@@ -112,10 +112,10 @@ public final class ShardMapPublisher {
     }
 
     /**
-     * What a receiver must learn that knows the map of one epoch and the leaders of one version.
+     * Returns the changes that bring a receiver up to date.
      *
-     * @param knownRingEpoch epoch the receiver has, 0 = none
-     * @param knownLeaderVersion {@link Changes#leaderVersion} of what it was told last, 0 = nothing
+     * @param knownRingEpoch the receiver's ring epoch, 0 = none
+     * @param knownLeaderVersion {@link Changes#leaderVersion} of the last changes that it got, 0 = none
      */
     public Changes changesSince(long knownRingEpoch, long knownLeaderVersion) {
         ShardMap from = null;
@@ -142,12 +142,12 @@ public final class ShardMapPublisher {
     }
 
     /**
-     * Who leads a shard.
+     * A leader hint.
      *
      * @param shard the shard
      * @param server its leader
-     * @param term Raft term in which it led
-     * @param version when this was heard, as a count of such news in this process
+     * @param term the Raft term in which it led
+     * @param version the sequence number of this hint in this process
      */
     public record LeaderNews(ShardId shard, ServerId server, long term, long version) {}
 
@@ -177,7 +177,7 @@ public final class ShardMapPublisher {
             return full == null && diff == null && leaders.isEmpty();
         }
 
-        /** As the message that tells it; if there is nothing to tell, a sign of life. */
+        /** Converts the changes to a message. Without changes, the message serves as a heartbeat. */
         public ShardMapUpdate toMessage() {
             ShardMapUpdate.Builder update = ShardMapUpdate.newBuilder().setRingEpoch(ringEpoch);
             if (full != null) {

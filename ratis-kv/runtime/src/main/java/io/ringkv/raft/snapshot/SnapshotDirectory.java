@@ -24,8 +24,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The snapshots of one replica: single files {@code sm/snapshot.TERM_INDEX} in the directory of its group, from where
- * Ratis sends them to others and to where it puts those it receives.
+ * Manages the snapshot files of one replica, {@code sm/snapshot.TERM_INDEX} in the directory of its group. Ratis sends
+ * snapshots from there and installs received ones there.
  *
  * <p>Ratis installs a received snapshot by renaming the whole directory away, renaming the received one to its place, and
  * deleting the old one (Ratis: {@code SnapshotManager#rename}); it forces nothing to disk. Hence {@link #forceIncoming}
@@ -56,11 +56,11 @@ public final class SnapshotDirectory implements StateMachineStorage {
      */
     public record Snapshot(Path file, LogPosition position) {}
 
-    /** Looks whether a file is a complete and undamaged snapshot. */
+    /** Verifies that a file is a complete and undamaged snapshot. */
     @FunctionalInterface
     public interface Check {
         /**
-         * Looks at one.
+         * Verifies one snapshot.
          *
          * @throws IOException if it is not complete and undamaged, or cannot be read
          */
@@ -115,8 +115,9 @@ public final class SnapshotDirectory implements StateMachineStorage {
     }
 
     /**
-     * Puts things right after a stop at any moment: gathers complete snapshots from a received directory that was not
-     * yet, or only half, put in place, and from one that was renamed away, and deletes what is left of them.
+     * Recovers from a crash during a snapshot installation. Collects the complete snapshots from a received directory
+     * that was not fully moved into place and from an old directory that was renamed away, and deletes the remains of
+     * both.
      *
      * <p>Taking a received snapshot is right even if its arrival was never acknowledged: it holds committed state only,
      * and Ratis cuts the log to it when it opens (Ratis: {@code SegmentedRaftLog#loadLogSegments}). Not taking it may be
@@ -193,7 +194,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return complete;
     }
 
-    /** Looks again after Ratis has put a received snapshot in place, and makes its doing durable. */
+    /** Rescans the directory after Ratis has installed a received snapshot, and makes the installation durable. */
     public @Nullable Snapshot reload() throws IOException {
         DurableFiles.forceDirectory(group);
         for (Path path : list(incoming)) {
@@ -219,14 +220,15 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return snapshot;
     }
 
-    /** Sets a damaged snapshot aside, so that it is not looked at again. */
+    /** Quarantines a damaged snapshot by renaming it, so that it is not used again. */
     public void setAside(Snapshot snapshot) throws IOException {
         DurableFiles.move(snapshot.file(), directory.resolve(nameOf(snapshot.file()) + DAMAGED_SUFFIX));
     }
 
     /**
-     * Makes what the replica says about its configuration durable, which Ratis writes without forcing its directory
-     * (Ratis: {@code RaftStorageImpl#writeRaftConfiguration}). Must be done before the log that holds the same is purged.
+     * Fsyncs the directory of Ratis' configuration file, which Ratis does not do (Ratis:
+     * {@code RaftStorageImpl#writeRaftConfiguration}). Required before the log that holds the same configuration is
+     * purged.
      */
     void forceConfiguration() throws IOException {
         DurableFiles.forceDirectory(group.resolve(RaftStorageDirectory.CURRENT_DIR_NAME));
@@ -247,7 +249,7 @@ public final class SnapshotDirectory implements StateMachineStorage {
         // Nothing: Ratis clears the directory itself.
     }
 
-    /** Called by Ratis after every question for a snapshot, so it must cost nothing when nothing changed. */
+    /** Ratis calls this after every {@code takeSnapshot}, so it must cost nothing when nothing has changed. */
     @Override
     public void cleanupOldSnapshots(@Nullable SnapshotRetentionPolicy policy) throws IOException {
         if (!cleanupDue) {

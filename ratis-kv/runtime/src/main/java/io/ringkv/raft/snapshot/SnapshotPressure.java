@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe.
  */
 public final class SnapshotPressure {
-    /** Counted in a running server. */
+    /** Measured in a running server. */
     private static final int HEAP_BYTES_PER_ENTRY = 150;
 
     /** Part of the heap for the entries since the last snapshots; those before take as much again at most. */
@@ -32,12 +32,12 @@ public final class SnapshotPressure {
         this.entriesMax = entriesMax;
     }
 
-    /** That of this process, whose groups share a heap. */
+    /** The instance for this process, whose groups share one heap. */
     public static SnapshotPressure ofProcess() {
         return PROCESS;
     }
 
-    /** The part of a log that begins now. */
+    /** Registers a log that is being opened. */
     Share join() {
         logs.incrementAndGet();
         return new Share();
@@ -48,7 +48,7 @@ public final class SnapshotPressure {
         private volatile long own;
         private volatile boolean closed;
 
-        /** There are so many entries since the last snapshot. */
+        /** Sets the number of entries since the last snapshot. */
         void set(long since) {
             if (!closed) {
                 entries.addAndGet(since - own);
@@ -57,9 +57,9 @@ public final class SnapshotPressure {
         }
 
         /**
-         * Whether all together are too long, and this one is no shorter than the others on average. Any thread.
+         * Whether all logs together exceed the limit, and this one has at least the average length. Any thread.
          *
-         * @param times how many times the limit is taken
+         * @param times factor applied to the limit
          */
         boolean isTooLong(int times) {
             long all = entries.get();

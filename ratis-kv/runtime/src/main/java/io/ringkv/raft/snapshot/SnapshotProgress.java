@@ -10,7 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps count of what happened since the last snapshot, and of what of the log is no longer needed.
+ * Tracks the log growth since the last snapshot, drives the writing of snapshots, and determines how much of the log
+ * can be purged.
  *
  * <p>Invariants: what {@link #purgeableIndex} says never falls while the machine is open, and a snapshot at or above it is on
  * disk besides the newest one.
@@ -22,7 +23,7 @@ public final class SnapshotProgress {
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     /** How long to wait after a snapshot could not be written. The cause, such as a full disk, may go away. */
-    static final long AGAIN_MILLIS = 10_000;
+    static final long RETRY_MILLIS = 10_000;
 
     /**
      * While a snapshot is being sent the log may grow to this many times its normal limit. Two newer snapshots would delete the
@@ -120,10 +121,10 @@ public final class SnapshotProgress {
     }
 
     private boolean isPostponed() {
-        return hasFailed && clock.nanos() - failedNanos < AGAIN_MILLIS * NANOS_PER_MILLI;
+        return hasFailed && clock.nanos() - failedNanos < RETRY_MILLIS * NANOS_PER_MILLI;
     }
 
-    /** The machine's part: begins a snapshot, or looks after the one under way. */
+    /** Starts a snapshot, or polls the one in progress. Implemented by the state machine. */
     @FunctionalInterface
     public interface Writer {
         /** Returns the snapshot once it is written, else null. */
@@ -131,15 +132,15 @@ public final class SnapshotProgress {
     }
 
     /**
-     * Has a snapshot written if one is due. That the disk does not take it says nothing against the state: the log is kept, and
-     * it is tried again after a while.
+     * Starts or continues a snapshot if one is due. A disk error does not fail the replica: the log is kept and the
+     * snapshot is retried after a delay.
      *
      * @param group for the log
      * @param leads whether this replica leads the group
      * @param sends whether it is sending a snapshot to another one
      * @throws Exception if the state itself has failed
      */
-    public void look(Object group, boolean leads, boolean sends, Writer writer) throws Exception {
+    public void poll(Object group, boolean leads, boolean sends, Writer writer) throws Exception {
         if (!wanted(leads, sends)) {
             return;
         }
@@ -159,7 +160,7 @@ public final class SnapshotProgress {
             failedNanos = clock.nanos();
             if (!hasFailed) {
                 failingSinceNanos = failedNanos;
-                LOG.warn("event=snapshot-postponed group={} againMillis={}", group, AGAIN_MILLIS, e);
+                LOG.warn("event=snapshot-postponed group={} againMillis={}", group, RETRY_MILLIS, e);
             }
             hasFailed = true;
             isHopeless = failedNanos - failingSinceNanos >= HOPELESS_MILLIS * NANOS_PER_MILLI;
@@ -217,7 +218,7 @@ public final class SnapshotProgress {
         return purgeableIndex;
     }
 
-    /** The same once it may be acted on, and once only; else -1. */
+    /** Returns each purgeable index once, after making the purge safe; otherwise -1. */
     public long newPurgeable(Object group) {
         if (purgeableIndex <= returnedIndex) {
             return -1;

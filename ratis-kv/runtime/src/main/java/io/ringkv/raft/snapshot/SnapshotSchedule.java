@@ -17,18 +17,21 @@ public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
     public static final SnapshotSchedule DEFAULT = new SnapshotSchedule(100_000, 64L << 20, 3_600_000);
 
     /**
-     * To replay the log costs some ten times as much as to load the same bytes from a snapshot, and for small entries far
-     * more; so for a replica that is to be copied a snapshot pays much earlier than for one that may be started again.
+     * Replaying the log costs about ten times as much as loading the same bytes from a snapshot, and far more for small
+     * entries. So a snapshot pays off much earlier before a copy than for a possible restart.
      */
     private static final double PART_WORTH_COPYING = 1.0 / 64;
 
     /**
-     * A leader takes its snapshots later than its followers, which count the same entries: not all replicas of a group write a
-     * large one at the same time, and there is somebody to lead who has done with it.
+     * A leader snapshots later than its followers, which count the same entries. So the replicas of a group do not all
+     * write a large snapshot at once, and one that has finished is available to lead.
      */
     private static final double PART_OF_LEADER = 1.25;
 
-    /** A shard may have to wait for the replay of a replica that was started again: so much of the limit on entries is kept short. */
+    /**
+     * Fraction of the entry limit that applies to a small state, because a shard may have to wait for a restarted
+     * replica's replay.
+     */
     private static final double PART_FOR_SMALL_STATE = 1.0 / 32;
 
     /** So many entries are replayed in no time, whatever the limit is. */

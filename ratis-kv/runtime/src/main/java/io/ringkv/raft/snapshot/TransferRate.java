@@ -4,11 +4,11 @@ import io.ringkv.common.time.NanoClock;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Spaces out what this process sends, so that all of it together stays below so many bytes per second. Those who send wait
- * one after the other, each for its own bytes; whoever sends nothing saves nothing up.
+ * Limits the total rate, in bytes per second, at which this process sends snapshots. Senders wait in turn, each for its
+ * own bytes; idle time earns no credit.
  *
- * <p>Nobody ever waits longer than a bound: a member that hears nothing for an election timeout would stand for election. So
- * with very many transfers at a time the rate is exceeded rather than that.
+ * <p>Each wait is bounded, because a member that receives nothing for an election timeout would start an election. With
+ * very many concurrent transfers the rate is therefore exceeded.
  *
  * <p>Thread-safe.
  */
@@ -35,7 +35,7 @@ public final class TransferRate {
         this.longestWaitNanos = TimeUnit.MILLISECONDS.toNanos(longestWaitMillis);
     }
 
-    /** Books the sending of so many bytes; returns how long to wait before it. */
+    /** Reserves the bytes and returns how many nanoseconds to wait before sending them. */
     synchronized long reserve(long bytes) {
         long now = clock.nanos();
         long wait = used ? Math.max(0, Math.min(freeAtNanos - now, longestWaitNanos)) : 0;

@@ -7,23 +7,23 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one member of a group has led others to rely on, and must not forget: the newest term it has answered in, its vote in
- * that term, and how much of the log it has acknowledged. Pure.
+ * A checksummed copy of the term, vote and last log index that this replica has reported to its peers. It is compared
+ * with Ratis' files at startup to detect a damaged {@code raft-meta} or a truncated log. Immutable.
  *
- * <p>Ratis' own files hold the same, but may come to hold less without looking damaged: its file of term and vote carries no
- * checksum, and a log that was cut looks like one that a crash has cut. Compared with what was promised, both show.
+ * <p>Ratis' own files can lose this state without looking damaged: {@code raft-meta} has no checksum, and a truncated
+ * log looks like one whose last write was interrupted by a crash.
  *
- * @param term newest term in which anything was said
- * @param votedFor who got the vote of that term; 0 = nobody was given one
- * @param acknowledged last entry said to be in the log, and the term in which that was said. A leader of a later term may have
- *     removed it since
- * @param committed index up to which entries are known to be committed here, which nobody removes; -1 = none
+ * @param term the highest term in which this member has replied
+ * @param votedFor the vote in that term; 0 = none
+ * @param acknowledged the last acknowledged index, and the term of the acknowledgement. A leader of a later term may
+ *     have removed the entry since
+ * @param committed index up to which entries are known here to be committed, and so can never be removed; -1 = none
  */
 public record AckState(long term, long votedFor, LogPosition acknowledged, long committed) {
     /** Length of a record on disk. */
     static final int BYTES = 4 + 4 + 5 * Long.BYTES + 4;
 
-    /** Nothing was said yet. */
+    /** The state before the first reply. */
     public static final AckState NONE = new AckState(0, 0, LogPosition.NONE, -1);
 
     private static final int MAGIC = 0x524b5052;
@@ -40,7 +40,7 @@ public record AckState(long term, long votedFor, LogPosition acknowledged, long 
         return inTerm < term ? this : new AckState(inTerm, candidate, acknowledged, committed);
     }
 
-    /** After entries up to an index were said to be in the log. */
+    /** After entries up to an index were acknowledged. */
     public AckState acknowledged(long inTerm, long index) {
         boolean known =
                 inTerm < acknowledged.term() || (inTerm == acknowledged.term() && index <= acknowledged.index());
@@ -53,13 +53,13 @@ public record AckState(long term, long votedFor, LogPosition acknowledged, long 
     }
 
     /**
-     * Whether a member with this term and vote can keep what was promised: it neither votes again in a term, nor obeys a leader
-     * it has renounced. Every vote for another member is promised; one for itself is not, as a candidate gives it without an
-     * answer. So a vote that was not promised can only be its own: any other is what damage has made of it.
+     * Whether Ratis' term and vote agree with this state, so that the member can neither vote twice in a term nor
+     * follow a leader of an older term. Every vote for another member is recorded here, but a candidate's vote for
+     * itself is not, because it involves no reply. An unrecorded vote for any other member therefore indicates damage.
      *
      * @param self this member
      */
-    boolean areKeptBy(RaftMeta meta, long self) {
+    boolean isConsistentWith(RaftMeta meta, long self) {
         if (meta.term() < term) {
             return false;
         }
@@ -69,7 +69,7 @@ public record AckState(long term, long votedFor, LogPosition acknowledged, long 
         return meta.votedFor().equals(RaftMeta.NOBODY) || meta.votedFor().equals(RaftIds.peer(self));
     }
 
-    /** Index up to which the log must reach, of a member whose file says this term. */
+    /** Index that the log must reach at least, given the term in {@code raft-meta}. */
     long leastEnd(long metaTerm) {
         // Before a leader of a later term can remove entries, its term is on disk.
         return metaTerm <= acknowledged.term() ? Math.max(committed, acknowledged.index()) : committed;

@@ -21,11 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Where the {@link AckState} of one member are kept while its group is open: in a mapped file, before each answer that makes one,
- * and never forced. So they outlive the process, whose death loses nothing that is in the page cache. After a crash of the host
- * the file may be older than what was said; it is never newer than what was on disk, so it only finds less then.
+ * Stores the {@link AckState} of an open group in the memory-mapped file {@code promises}. The file is updated before
+ * each reply that changes the state and is fsynced only on close. It survives a process crash, which loses nothing in
+ * the page cache. After a host crash it may be out of date, but it is never ahead of Ratis' files, so it merely detects
+ * less.
  *
- * <p>Two records are written in turn, as a process may be killed between two bytes. The last whole one counts.
+ * <p>Two slots are written alternately, because the process may be killed in the middle of a write. The latest complete
+ * record counts.
  *
  * <p>Thread-safe.
  */
@@ -34,28 +36,28 @@ public final class AckStateFile implements AutoCloseable {
     private static final String NAME = "promises";
     private static final Pattern MEMBER = Pattern.compile("[0-9a-f]{16}");
 
-    /** Each record has a place of its own, and its number before it. */
+    /** Size of a slot: a sequence number followed by a record. */
     private static final int PLACE_BYTES = 64;
 
     private static final int LENGTH = 2 * PLACE_BYTES;
 
     private final Path path;
     private final ByteBuffer record = ByteBuffer.allocate(AckState.BYTES);
-    private volatile AckState promises;
+    private volatile AckState ackState;
     private long written;
     /** Null when it is closed, or cannot be written any more. */
     private @Nullable MappedByteBuffer map;
 
-    private AckStateFile(Path path, AckState promises) throws IOException {
+    private AckStateFile(Path path, AckState ackState) throws IOException {
         this.path = path;
-        this.promises = promises;
+        this.ackState = ackState;
         this.map = replace();
     }
 
-    /** Puts a new file in the place of the old one, which counts until then. */
+    /** Atomically replaces the file with a new one. */
     private synchronized MappedByteBuffer replace() throws IOException {
         Path temporary = DurableFiles.temporary(path);
-        promises.encode(record);
+        ackState.encode(record);
         written = 1;
         ByteBuffer first = ByteBuffer.allocate(LENGTH).putLong(written).put(record.array());
         try (FileChannel channel = FileChannel.open(
@@ -73,7 +75,7 @@ public final class AckStateFile implements AutoCloseable {
     }
 
     /**
-     * Goes on from what was promised before. To be called when the group's files have been found to keep it.
+     * Opens the file, continuing from the recorded state. Call it after checking the group's files against that state.
      *
      * @param meta the term and vote the member begins with
      */
@@ -84,13 +86,13 @@ public final class AckStateFile implements AutoCloseable {
     }
 
     private static long voteIn(RaftMeta meta) {
-        // A name that was damaged on disk is that of nobody.
+        // An id that was damaged on disk counts as no vote.
         return MEMBER.matcher(meta.votedFor().toString()).matches() ? RaftIds.member(meta.votedFor()) : 0;
     }
 
     /**
-     * What was promised; null when that is not known: it was damaged, or the group was never opened. Nothing follows from that
-     * alone, as one damaged file says nothing against the others.
+     * Reads the recorded state; null if the file is damaged or the group was never opened. That alone is no error,
+     * because one damaged file says nothing about the others.
      */
     static @Nullable AckState read(Path group) throws IOException {
         Path path = group.resolve(NAME);
@@ -107,9 +109,9 @@ public final class AckStateFile implements AutoCloseable {
                     newest = number;
                 }
             }
-            // The file is never forced: one without a byte that was written is what a loss of power leaves.
+            // The file is not fsynced while in use, so a power failure may leave it all zeros.
             if (found == null && !Arrays.equals(bytes, new byte[bytes.length])) {
-                LOG.warn("event=promises-damaged file={}", path);
+                LOG.warn("event=ack-state-damaged file={}", path);
             }
             return found;
         } catch (NoSuchFileException e) {
@@ -117,41 +119,41 @@ public final class AckStateFile implements AutoCloseable {
         }
     }
 
-    /** What was promised so far. */
-    public AckState promises() {
-        return promises;
+    /** The current state. */
+    public AckState ackState() {
+        return ackState;
     }
 
-    /** About to answer in this term. */
+    /** Records a term, before a reply in that term is sent. */
     public void answers(long term) {
-        if (term > promises.term()) {
+        if (term > ackState.term()) {
             change(before -> before.inTerm(term));
         }
     }
 
-    /** About to vote. */
+    /** Records a vote, before it is sent. */
     public void votes(long term, long candidate) {
         change(before -> before.voted(term, candidate));
     }
 
-    /** About to say that entries up to an index are in the log. */
+    /** Records an acknowledgement of the entries up to an index, before it is sent. */
     public void acknowledges(long term, long index, long committed) {
         change(before -> before.inTerm(term).acknowledged(term, index).committed(committed));
     }
 
-    /** Entries up to an index are committed, and about to be told of. */
+    /** Records that the entries up to an index are committed, before that is reported. */
     public void commits(long index) {
-        if (index > promises.committed()) {
+        if (index > ackState.committed()) {
             change(before -> before.committed(index));
         }
     }
 
-    @SuppressWarnings("ReferenceEquality") // one that says nothing new returns itself
+    @SuppressWarnings("ReferenceEquality") // an update that changes nothing returns the same instance
     private synchronized void change(UnaryOperator<AckState> change) {
-        AckState before = promises;
+        AckState before = ackState;
         AckState after = change.apply(before);
         if (after != before) {
-            promises = after;
+            ackState = after;
             write();
         }
     }
@@ -162,15 +164,15 @@ public final class AckStateFile implements AutoCloseable {
         if (open == null) {
             return;
         }
-        promises.encode(record);
+        ackState.encode(record);
         written++;
         int at = (int) ((written + 1) % 2) * PLACE_BYTES;
         try {
             open.putLong(at, 0).put(at + Long.BYTES, record.array()).putLong(at, written);
-            // Else the compiler need not read.
+            // Without the fence the JIT compiler could omit the read.
             VarHandle.fullFence();
             if (open.getLong(at) != written) {
-                // Somebody has cut the file. The error that Java has for this comes with the next call into the system.
+                // The file was truncated externally. The JVM throws the resulting error at the next native call.
                 Thread.yield();
                 restore();
             }
@@ -180,17 +182,17 @@ public final class AckStateFile implements AutoCloseable {
     }
 
     private void restore() {
-        LOG.warn("event=promises-cut file={}", path);
+        LOG.warn("event=ack-state-truncated file={}", path);
         map = null;
         try {
             map = replace();
         } catch (IOException e) {
-            // The disk has other ways to tell; without this file damage is found less well, and nothing else is lost.
-            LOG.warn("event=promises-not-written file={}", path, e);
+            // A failing disk is noticed elsewhere. Without this file only damage detection is weaker.
+            LOG.warn("event=ack-state-not-written file={}", path, e);
         }
     }
 
-    /** Makes them durable. */
+    /** Fsyncs the file and stops writing to it. */
     @Override
     public synchronized void close() {
         MappedByteBuffer open = map;
@@ -199,7 +201,7 @@ public final class AckStateFile implements AutoCloseable {
             try {
                 open.force();
             } catch (UncheckedIOException | InternalError e) {
-                LOG.warn("event=promises-not-forced file={}", path, e);
+                LOG.warn("event=ack-state-not-forced file={}", path, e);
             }
         }
     }

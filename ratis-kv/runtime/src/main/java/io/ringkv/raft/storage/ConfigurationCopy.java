@@ -16,12 +16,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A second copy of the newest applied configuration of a group, with a checksum: CRC-32C, then the log entry that holds it.
+ * A checksummed copy of the newest applied configuration of a group: a CRC-32C followed by the log entry.
  *
- * <p>Once the log is purged, Ratis' own file is the only place that says who the voters are. It has no checksum: with a changed
- * bit another server's vote would count, and without the file a member takes no part any more.
+ * <p>Once the log is purged, Ratis' {@code raft-meta.conf} is the only record of the voters. It has no checksum: a
+ * flipped bit could make another server's vote count, and without the file the member no longer takes part.
  *
- * <p>Written when Ratis has written its own; used before the group is opened.
+ * <p>The copy is written after Ratis has written its file, and is read before the group is opened.
  */
 public final class ConfigurationCopy {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigurationCopy.class);
@@ -32,7 +32,7 @@ public final class ConfigurationCopy {
     private final Path original;
 
     /**
-     * Names it.
+     * Does not touch the disk.
      *
      * @param group the directory of the group
      * @param original Ratis' own file
@@ -51,9 +51,8 @@ public final class ConfigurationCopy {
                 .build()
                 .toByteArray();
         LogEntryProto present = parse(read());
-        // Applied again after each start. What came with a snapshot names no term: it was the leader's newest, and
-        // perhaps never
-        // committed.
+        // Configurations are applied again after each start. One that came with a snapshot has no term: it was the
+        // leader's newest and may never have been committed.
         if (present == null || present.getTerm() == 0 || present.getIndex() < position.index()) {
             ByteBuffer out = ByteBuffer.allocate(CRC_BYTES + entry.length);
             out.putInt(checksum(entry)).put(entry);
@@ -61,16 +60,16 @@ public final class ConfigurationCopy {
         }
     }
 
-    /** Puts Ratis' file right if it is missing or damaged. To be called while the group is not open. */
-    public void mend() throws IOException {
+    /** Restores Ratis' file from the copy if it is missing or damaged. The group must not be open. */
+    public void repair() throws IOException {
         LogEntryProto copy = replacement();
         if (copy != null) {
-            LOG.warn("event=configuration-mended file={} index={}", original, copy.getIndex());
+            LOG.warn("event=configuration-repaired file={} index={}", original, copy.getIndex());
             DurableFiles.replace(original, copy.toByteArray());
         }
     }
 
-    /** What Ratis' file says, or will say once it is mended. Changes nothing. */
+    /** The configuration that Ratis' file holds, or will hold after {@link #repair}. Changes nothing. */
     LoggedConfiguration noted() throws IOException {
         LogEntryProto copy = replacement();
         return copy == null ? LoggedConfiguration.noted(original) : new LoggedConfiguration(copy);
@@ -90,7 +89,10 @@ public final class ConfigurationCopy {
         }
     }
 
-    /** The same; or a newer one, when the process ended between the two writes. A damaged index alone makes none newer. */
+    /**
+     * Ratis' file must equal the copy, or be newer after a crash between the two writes. A different index alone is
+     * damage.
+     */
     private static boolean isPlausible(LogEntryProto present, LogEntryProto copy) {
         boolean isEqual = present.getConfigurationEntry().equals(copy.getConfigurationEntry());
         return isEqual

@@ -2,7 +2,7 @@ package io.ringkv.raft.storage;
 
 import java.io.IOException;
 
-/** A file that should hold a Raft term and vote was read, and does not: what it held before is lost. */
+/** Signals that {@code raft-meta} is readable but holds no valid term and vote, so that both are lost. */
 public final class DamagedRaftMetaException extends IOException {
     private static final long serialVersionUID = 1;
 

@@ -29,7 +29,7 @@ import org.apache.ratis.util.SizeInBytes;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What lies on disk of one group, looked at and changed while the group is <em>not</em> open.
+ * Creates, inspects and changes the files of one Raft group while the group is <em>not</em> open.
  *
  * <p>The names of log files are those of Ratis: {@code LogSegmentStartEnd}; their contents are read with Ratis' own reader,
  * which ignores an entry that was cut by a crash at the end of the newest file, and refuses anything else that is damaged
@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe with itself for one group.
  */
 public final class GroupDirectory {
-    /** Added to the term of a member after a stop of its host: more than the elections that could have been forgotten. */
+    /** Added to a member's term after a host crash; more than the number of elections that it could have forgotten. */
     public static final long TERMS_AFTER_HOST_STOP = 100;
 
     private static final Pattern CLOSED = Pattern.compile("log_(\\d+)-(\\d+)");
@@ -48,7 +48,7 @@ public final class GroupDirectory {
     private static final String CONFIGURATION = "raft-meta.conf";
 
     private static final String FIRST_VOTERS = "first-voters";
-    /** Begins the name of a directory that is being made, and gets its place when it is complete. */
+    /** Name prefix of a directory under construction, which is moved into place when it is complete. */
     public static final String BEING_MADE = ".making-";
 
     private static final SizeInBytes LARGEST_ENTRY = SizeInBytes.valueOf("64MB");
@@ -84,7 +84,7 @@ public final class GroupDirectory {
     }
 
     /**
-     * Whether it holds a term and vote: otherwise Ratis would silently make it anew, with term 0.
+     * Whether it holds a term and vote. Without them Ratis would silently reformat it, with term 0.
      *
      * @throws DamagedRaftMetaException if the file that should hold them does not
      */
@@ -192,8 +192,8 @@ public final class GroupDirectory {
     }
 
     /**
-     * Whether this member may have voted in elections that count: it was there when the group began, or the newest configuration
-     * it knows of names it. One that is only being let in has a log too, in which the others are the voters.
+     * Whether this member may have voted in elections that count: it is an initial voter, or its newest configuration
+     * names it. A member that is still being added has a log too, but one in which only the others are voters.
      */
     public boolean isVoter(long self) throws IOException {
         return beganWithVoters() || newestConfigurationNames(self);
@@ -216,31 +216,32 @@ public final class GroupDirectory {
     }
 
     /**
-     * To be called after the host stopped in disorder, before the group is opened: Ratis renames its file of term and vote
-     * without forcing the directory (Ratis: {@code AtomicFileOutputStream}), so a vote may have vanished. A term far above
-     * all that were known here cannot be one in which it voted.
+     * Raises the term after a host crash, before the group is opened. Ratis renames {@code raft-meta} without an fsync
+     * of the directory (Ratis: {@code AtomicFileOutputStream}), so a vote may have been lost. The member cannot have
+     * voted in a term far above all that it knows.
      */
     public void raiseTermAfterHostStop(long self) throws IOException {
         LogPosition last = last();
-        AckState promises = promises();
-        long known = Math.max(term(), Math.max(promises.term(), last == null ? 0 : last.term()));
+        AckState ackState = ackState();
+        long known = Math.max(term(), Math.max(ackState.term(), last == null ? 0 : last.term()));
         raiseTerm(known + TERMS_AFTER_HOST_STOP, self);
     }
 
-    private AckState promises() throws IOException {
+    private AckState ackState() throws IOException {
         AckState found = AckStateFile.read(root);
         return found == null ? AckState.NONE : found;
     }
 
     /**
-     * Whether term and vote are, as far as can be known, those that this member last answered with: Ratis' file of them has no
-     * checksum. If not it can go on only after {@link #raiseTermAfterHostStop}.
+     * Whether term and vote in {@code raft-meta}, which has no checksum, agree with the {@link AckState}, if there is
+     * one. If not, the group may be opened only after {@link #raiseTermAfterHostStop}.
      *
      * @param self this member
      */
     public boolean keepsTermAndVote(long self) throws IOException {
-        AckState promises = AckStateFile.read(root);
-        return promises == null || promises.areKeptBy(meta().read().orElse(new RaftMeta(0, RaftMeta.NOBODY)), self);
+        AckState ackState = AckStateFile.read(root);
+        return ackState == null
+                || ackState.isConsistentWith(meta().read().orElse(new RaftMeta(0, RaftMeta.NOBODY)), self);
     }
 
     /**
@@ -248,7 +249,7 @@ public final class GroupDirectory {
      * below has lost entries that others count on.
      */
     public long acknowledgedEnd() throws IOException {
-        return promises().leastEnd(term());
+        return ackState().leastEnd(term());
     }
 
     /** The copy of what Ratis notes of the configuration. */
@@ -256,8 +257,8 @@ public final class GroupDirectory {
         return new ConfigurationCopy(root, current.resolve(CONFIGURATION));
     }
 
-    /** Begins to keep what this member promises while its group is open; null when it has no term and vote to begin with. */
-    public @Nullable AckStateFile keepPromises() throws IOException {
+    /** Opens the {@link AckStateFile} for the time that the group is open; null if the group has no term and vote. */
+    public @Nullable AckStateFile openAckStateFile() throws IOException {
         RaftMeta meta = meta().read().orElse(null);
         return meta == null ? null : AckStateFile.open(root, meta);
     }
@@ -298,8 +299,8 @@ public final class GroupDirectory {
     }
 
     /**
-     * Where the newest configuration lies that this member knows of: in its log, committed or not, or noted beside it when
-     * the log that held it is gone. Of a log that cannot be read only the note counts.
+     * Position of the newest configuration that this member knows: in its log, committed or not, or in
+     * {@code raft-meta.conf} if that part of the log is purged. If the log is unreadable, only that file counts.
      *
      * @return {@link LogPosition#NONE} when it knows none
      */
@@ -307,7 +308,7 @@ public final class GroupDirectory {
         return LoggedConfiguration.newest(this, noted()).position();
     }
 
-    /** Whether that configuration, or the one it leads away from, names a member as voter. */
+    /** Whether the newest configuration names a member among its new or old voters. */
     public boolean newestConfigurationNames(long member) throws IOException {
         return LoggedConfiguration.newest(this, noted()).names(member);
     }
@@ -326,7 +327,7 @@ public final class GroupDirectory {
         return new GroupLog(this);
     }
 
-    /** Makes the names in it durable, which Ratis leaves to chance. */
+    /** Fsyncs its directories, which Ratis does not do. */
     public void force() throws IOException {
         DurableFiles.forceDirectory(current);
         DurableFiles.forceDirectory(root);

@@ -14,7 +14,7 @@ import java.util.List;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
-/** The whole log of a group that is not open. */
+/** Reads, verifies and repairs the log of a group that is not open. */
 public final class GroupLog {
     private final GroupDirectory group;
 
@@ -22,7 +22,7 @@ public final class GroupLog {
         this.group = group;
     }
 
-    /** Told of the entries of a log. */
+    /** Receives the entries of a log. */
     @FunctionalInterface
     public interface Entries {
         /**
@@ -34,8 +34,8 @@ public final class GroupLog {
     }
 
     /**
-     * Tells all entries after an index, in order, whether they are known to be committed or not. An entry that was cut by a
-     * crash at the end of the log is left out.
+     * Visits all entries after an index in order, committed or not. A last entry that a crash left incomplete is
+     * skipped.
      *
      * @throws IOException if the log is damaged, or has a gap after that index
      */
@@ -63,11 +63,10 @@ public final class GroupLog {
     }
 
     /**
-     * Looks for damage: bytes that the disk gives, and that are not what was written. An entry that was cut by a crash at the
-     * end of the log is none; Ratis cuts it off.
+     * Checks the log for corruption. A last entry that a crash left incomplete does not count; Ratis truncates it.
      *
-     * @return which file and how; null if there is none
-     * @throws IOException if the disk fails, which may pass
+     * @return a description of the damage; null if there is none
+     * @throws IOException on a disk error, which may be temporary
      */
     public @Nullable String damage() throws IOException {
         long[] next = {-1};
@@ -92,7 +91,7 @@ public final class GroupLog {
         return null;
     }
 
-    /** Whether its entries can be read after all: a disk, or a limit of open files, may have been in the way for a moment. */
+    /** Whether a second read succeeds: the first may have met a temporary disk error or the limit of open files. */
     private static boolean isWhole(GroupDirectory.Segment segment) throws IOException {
         try {
             GroupDirectory.readEntries(segment, entry -> {});
@@ -116,9 +115,9 @@ public final class GroupLog {
     }
 
     /**
-     * Makes it durable. What a process has written before it was killed is there for the next one, and counts as written through when
-     * the group is opened (Ratis: {@code SegmentedRaftLog#loadLogSegments}); it may be in the memory of the system only, and the system
-     * may not know that.
+     * Makes the log durable. Ratis treats everything that it finds at open as fsynced (Ratis:
+     * {@code SegmentedRaftLog#loadLogSegments}), but what a killed process wrote may be only in the page cache,
+     * possibly in pages that are marked clean.
      */
     public void force() throws IOException {
         List<GroupDirectory.Segment> segments = group.segments();

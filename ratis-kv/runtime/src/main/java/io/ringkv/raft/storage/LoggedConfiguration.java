@@ -17,14 +17,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A configuration as it stands in a log, or in the note that Ratis keeps beside it.
+ * A Raft configuration read from the log or from Ratis' {@code raft-meta.conf}.
  *
  * @param entry null if none is known
  */
 record LoggedConfiguration(@Nullable LogEntryProto entry) {
     private static final Logger LOG = LoggerFactory.getLogger(LoggedConfiguration.class);
 
-    /** What Ratis noted last, when it was applied. */
+    /** Reads the last applied configuration from Ratis' file. */
     static LoggedConfiguration noted(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             return new LoggedConfiguration(LogEntryProto.parseFrom(in));
@@ -56,7 +56,7 @@ record LoggedConfiguration(@Nullable LogEntryProto entry) {
         return entry == null ? LogPosition.NONE : new LogPosition(entry.getTerm(), entry.getIndex());
     }
 
-    /** Whether it, or the one it leads away from, names a member as voter. */
+    /** Whether it names a member among its new or old voters. */
     boolean names(long member) {
         if (entry == null) {
             return false;

@@ -6,15 +6,15 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks whether the log of a group that is not open still reaches as far as this member has acknowledged it. Must be looked at
- * before the term is raised: in a later term a leader may have removed such entries. Stateless.
+ * Detects that the log of a closed group ends before the last entry that this member acknowledged. The check must run
+ * before the term is raised, because a leader of a later term may legitimately remove such entries. Stateless.
  */
 public final class LostTail {
 
     private LostTail() {}
 
     /**
-     * What is missing, as a sentence for people; null if nothing is.
+     * Returns a human-readable description of the loss, or null if nothing is missing.
      *
      * @throws IOException if the log cannot be read
      */

@@ -7,16 +7,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Term and vote of a group that are missing or cannot be read. On a full disk Ratis puts an empty file into their place when it cannot
- * write the next ones (Ratis: {@code RaftStorageMetadataFileImpl#atomicWrite}, whose stream renames the file when it is closed, also after
- * an error). If that happened to most replicas, their shard would be lost as soon as they start again. Stateless.
+ * Restores the term and vote of a group whose {@code raft-meta} is missing or damaged. On a full disk Ratis replaces
+ * that file with an empty one (Ratis: {@code RaftStorageMetadataFileImpl#atomicWrite}, whose stream renames the file on
+ * close, even after an error). If that happened to a majority of the replicas, the shard would be lost at their next
+ * start. Stateless.
  */
 public final class LostTermAndVote {
     private static final Logger LOG = LoggerFactory.getLogger(LostTermAndVote.class);
 
     private LostTermAndVote() {}
 
-    /** Does so if a group is there whose term and vote are not, and this member is a voter of it. */
+    /** Calls {@link #restore} if the group exists, its term and vote are lost, and this member is a voter. */
     public static void restoreIfLost(GroupDirectory group, long self) throws IOException {
         if (group.exists() && !isThere(group) && group.isVoter(self)) {
             boolean unused = restore(group, self);
@@ -34,14 +35,15 @@ public final class LostTermAndVote {
     }
 
     /**
-     * Makes them anew out of what this member has promised, with a term above all in which it can have voted. The group must not be open.
+     * Recreates term and vote from the {@link AckState}, with a term above any in which this member can have voted. The
+     * group must not be open.
      *
-     * @return whether they are there now; false if it is not known what was promised, or the log does not keep it
+     * @return false if there is no recorded state, or the log lacks acknowledged entries
      * @throws IOException if the disk fails
      */
     public static boolean restore(GroupDirectory group, long self) throws IOException {
-        AckState promises = AckStateFile.read(group.path());
-        if (promises == null) {
+        AckState ackState = AckStateFile.read(group.path());
+        if (ackState == null) {
             return false;
         }
         Files.deleteIfExists(group.meta().path());
@@ -55,7 +57,7 @@ public final class LostTermAndVote {
         return true;
     }
 
-    /** One whose log cannot be read is lost; the others of its process are not. */
+    /** An unreadable log loses only this replica, so it must not fail the other replicas of the process. */
     private static @Nullable String lossOf(GroupDirectory group) {
         try {
             return LostTail.of(group);

@@ -16,12 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Cuts off what a crash has left of the last write to a log. The file is filled ahead with zeros, and a write of several pages may
- * reach the disk in part, in any order. Ratis takes the end of the file for an end, but not an entry with a hole, nor one behind a hole
- * (Ratis: {@code SegmentedRaftLogReader#decodeEntry}): the replica would be lost, and after a power cut perhaps all of a shard at once.
+ * Truncates a torn write at the end of a log. Log files are preallocated with zeros, and the pages of one write may
+ * reach the disk partially and in any order. Ratis accepts an entry that is cut off by the end of the file, but neither
+ * an entry with a hole nor one after a hole (Ratis: {@code SegmentedRaftLogReader#decodeEntry}). The replica would be
+ * lost, and after a power failure possibly all replicas of a shard at once.
  *
- * <p>Told from damage by what it looks like: a sector of the first bad entry holds nothing but zeros. And nothing is cut off that was
- * acknowledged, as far as that is known; whoever opens the log compares once more.
+ * <p>A torn write is told from corruption by a sector of the first bad entry that holds only zeros. Entries that are
+ * known to be acknowledged are never truncated; the caller that opens the log checks that again.
  */
 public final class TornTail {
     private static final Logger LOG = LoggerFactory.getLogger(TornTail.class);
@@ -56,7 +57,7 @@ public final class TornTail {
         }
     }
 
-    /** Cuts it off, if there is one. The group must not be open. */
+    /** Truncates a torn write, if there is one. The group must not be open. */
     static void cut(GroupDirectory group) throws IOException {
         List<GroupDirectory.Segment> segments = group.segments();
         GroupDirectory.Segment newest = segments.isEmpty() ? null : segments.get(segments.size() - 1);
@@ -110,7 +111,7 @@ public final class TornTail {
                 : null;
     }
 
-    /** Whether a sector is zero, at least from the first place on, that begins before the second. */
+    /** Whether a sector that overlaps {@code [from, to)} holds only zeros, ignoring any bytes before {@code from}. */
     private boolean hasHole(int from, int to) {
         for (int begin = from; begin < to; begin = endOfSector(begin)) {
             // Also past the end of the entry: it may reach into the missing sector by a few bytes only.

@@ -10,21 +10,22 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether the messages of one call from another member reach Ratis. Used by one thread at a time.
+ * Decides whether the messages of one call from another member are passed to Ratis. Not thread-safe.
  *
  * <ul>
- *   <li>It refuses what is meant for another member. Ratis does not compare (Ratis: {@code RaftServerImpl#appendEntriesAsync}, {@code
- *       GrpcLogAppender}): a server that was started at the address of a dead one would acknowledge entries in its place.
- *   <li>It refuses entries and heartbeats for a group that is being opened. Ratis keeps them waiting, and fails each with an error in
- *       the log when it has read its files (Ratis: {@code RaftServerProxy#appendEntriesAsync}); a leader that hears nothing sends one
- *       more for each write. One that is refused waits before it tries again.
+ *   <li>It rejects messages that are addressed to another member. Ratis does not check the recipient (Ratis:
+ *       {@code RaftServerImpl#appendEntriesAsync}, {@code GrpcLogAppender}), so a server that is started at the address
+ *       of a dead one would acknowledge entries in its place.
+ *   <li>It rejects appends and heartbeats for a group that is being opened. Ratis would queue them and then fail each
+ *       with a logged error (Ratis: {@code RaftServerProxy#appendEntriesAsync}), while a leader that gets no reply
+ *       sends one more for each write. A leader that is rejected backs off.
  * </ul>
  */
 final class CallAdmission {
     private final ByteString self;
     private final Function<RaftRpcRequestProto, @Nullable InterceptedGroup> groups;
 
-    /** From then on Ratis may be answering, also while the group is closed. */
+    /** Once the call has seen the group open, Ratis may be replying on it, even after the group is closed. */
     private boolean metOpenGroup;
 
     /** @param groups finds the group of a request; null if it is neither open nor being opened */
@@ -37,15 +38,15 @@ final class CallAdmission {
     @Nullable
     String refusalOf(Object message) {
         if (isForAnother(message)) {
-            return "another member is meant";
+            return "the request is addressed to another member";
         }
-        InterceptedGroup kept = !metOpenGroup && message instanceof AppendEntriesRequestProto request
+        InterceptedGroup tracked = !metOpenGroup && message instanceof AppendEntriesRequestProto request
                 ? groups.apply(request.getServerRequest())
                 : null;
-        if (kept == null) {
+        if (tracked == null) {
             return null;
         }
-        metOpenGroup = kept.member.isOpen();
+        metOpenGroup = tracked.member.isOpen();
         return metOpenGroup ? null : "the group is not open";
     }
 

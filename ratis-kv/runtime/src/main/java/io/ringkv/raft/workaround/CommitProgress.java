@@ -7,37 +7,39 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Whether a leader commits nothing although another could, looked at again and again. It does not while its own disk hangs (Ratis:
- * {@code RaftLogBase#updateCommitIndex} commits nothing that the leader itself has not written through), nor after Ratis has
- * forgotten whose answers it counts (Ratis: {@code LeaderStateImpl#restart}). The others hear it all the time, and leave it the lead.
+ * Detects a leader that commits nothing although a majority has newer entries. That happens while its own disk hangs
+ * (Ratis: {@code RaftLogBase#updateCommitIndex} commits nothing that the leader has not fsynced), and after Ratis has
+ * lost track of a follower (Ratis: {@code LeaderStateImpl#restart}). Its heartbeats continue, so no follower starts an
+ * election.
  *
  * <p>Not thread-safe.
  */
 final class CommitProgress {
     private long committed = -1;
     private long committable = -1;
-    private int looksWithout;
+    private int stalledChecks;
 
     /**
-     * Takes in how things are.
+     * Records one periodic sample.
      *
-     * @param state of a division that leads
-     * @param flushed index up to which its log is on its own disk
-     * @return how many times in a row nothing more was committed although it could have been
+     * @param state the state of a leading division
+     * @param flushed index up to which the leader's log is on disk
+     * @return the number of consecutive samples in which the commit index could have advanced but did not
      */
-    int look(DivisionState state, long flushed, List<FollowerProgress> followers) {
+    int check(DivisionState state, long flushed, List<FollowerProgress> followers) {
         long could = committable(state, flushed, followers);
         // A new leader commits nothing while the others take the entries of former ones.
         boolean isGoingOn = state.commitIndex() != committed || (!state.ready() && could > committable);
-        looksWithout = could > state.commitIndex() && !isGoingOn ? looksWithout + 1 : 0;
+        stalledChecks = could > state.commitIndex() && !isGoingOn ? stalledChecks + 1 : 0;
         committed = state.commitIndex();
         committable = could;
-        return looksWithout;
+        return stalledChecks;
     }
 
     /**
-     * Highest index that a majority has. Where the disk of this leader is what is behind, a majority of the others: any fewer could
-     * not do without it, and go on reading at least while it leads. -1 during a change of voters, which has its own time limit.
+     * Highest index that a majority has. If the leader's own disk is behind, only a majority without the leader counts:
+     * fewer followers could not commit under another leader either, and this one at least serves reads. -1 during a
+     * voter change, which has its own timeout.
      */
     private static long committable(DivisionState state, long flushed, List<FollowerProgress> followers) {
         Map<Long, Long> matches =

@@ -26,35 +26,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of one member in elections, where it is not that of every voter. Thread-safe.
+ * Pauses and resumes the elections of one member, and lets it vote or campaign where Ratis would leave it stuck.
+ * Thread-safe.
  *
- * <p>There are three reasons not to stand for election, and one switch in Ratis for all: a replica has failed and must not lead
- * as long as it is open, it does not know yet that it is a voter, or it replays its log. The end of one must not end another.
- * None of them keeps a member from voting.
+ * <p>Ratis has one switch to pause elections, and there are three independent reasons to use it: the replica has failed
+ * and must not lead until it is reopened; the member does not know yet that it is a voter; or it is replaying its log.
+ * Elections resume only when none applies. The member votes in all three cases.
  *
- * <p><b>A member that replays.</b> One that was started again has all entries long before it has applied them, and wins an election
- * as easily as any other; but a leader answers nothing until it has applied all. So it leaves the election to others until it is
- * nearly done. That keeps no group without a leader: what counts is committed already, and is applied without one. Where only this
- * member can win, the group waits for its replay either way.
+ * <p><b>Replay.</b> A restarted member has all entries long before it has applied them, and can win an election like
+ * any other, but a leader serves nothing until it has applied everything. So it starts no election until it has nearly
+ * caught up. This cannot leave the group leaderless: the backlog is committed and is applied without a leader. If only
+ * this member can win, the group has to wait for its replay anyway.
  *
- * <p><b>Voters that were never told.</b> Ratis lets a member that was prepared to become a voter begin when a leader says so
- * (Ratis: {@code RaftServerImpl#appendEntriesAsync}). A leader that told others of the new voter and then died for good can say
- * it no more, and the others may need just this vote to elect the next one: of four voters, three are left.
+ * <p><b>A voter that was never informed.</b> A joining member starts to take part only when a leader tells it to
+ * (Ratis: {@code RaftServerImpl#appendEntriesAsync}). If the leader dies permanently after replicating the new
+ * configuration to the others only, they may need this member's vote to elect a successor: three of four voters are
+ * left.
  *
- * <p>So the member is sent, from here, the message that the candidate would send it as a leader: no entries, the next term.
- * That is safe: a term may be raised at any time, and the vote that follows is as good as any. The log of this member is a
- * beginning of the group's, and its term is at least that at which it was prepared (see {@link RaftMetaFile}). To take a
- * candidate for a leader costs time at most: another one that wins the same term is believed when the next begins.
+ * <p>In that case this class injects the heartbeat that the candidate would send as leader, with the next term. That is
+ * safe: a term may be raised at any time, and the vote that follows obeys the usual rules. This member's log is a
+ * prefix of the group's, and its term is at least its term floor (see {@link RaftMetaFile}). Mistaking the candidate
+ * for the leader costs only time: another winner of the same term is accepted in the next term.
  *
- * <p><b>A member that was one before.</b> A server whose replica was deleted and made anew has the same id. Old configurations
- * name it and mean the former replica, and so does a candidate that knows no newer ones. So the vote is given only when this log
- * holds the committed configuration that left the server out: it is then newer than that of any such candidate.
+ * <p><b>A former member.</b> A server keeps its id when its replica is deleted and recreated. Old configurations that
+ * name the server mean the former replica, and so does a candidate that knows no newer ones. So the member votes only
+ * once its log holds the committed configuration that excluded it, which makes its log newer than that of any such
+ * candidate.
  */
 public final class ElectionControl {
     private static final Logger LOG = LoggerFactory.getLogger(ElectionControl.class);
     private static final ClientId CLIENT = ClientId.randomId();
 
-    /** A division has a handful. */
+    /** Upper bound on the threads of a division, which has only a handful. */
     private static final int MOST_THREADS = 256;
 
     /** So many entries are applied in less than an election takes, and a follower that keeps up is never so far behind. */
@@ -65,22 +68,24 @@ public final class ElectionControl {
     private final long absentAt;
     // All written under this, and each change is followed by setSwitch.
     private boolean ended;
-    private volatile boolean untold;
-    private volatile boolean replays;
+    private volatile boolean uninformed;
+    private volatile boolean replaying;
 
-    /** Ratis has not taken the last request to set its switch. */
+    /** Ratis rejected the last request to pause or resume elections. */
     private volatile boolean isSwitchInDoubt;
 
-    /** A replay has ended, and nobody has looked since whether the member waits as a candidate. */
+    /** A replay has ended, and it has not been checked since whether the member is stuck as a candidate. */
     private final AtomicBoolean hasReplayed = new AtomicBoolean();
 
-    /** One at a time: it may wait for a disk that hangs. */
+    /** Allows only one injected heartbeat at a time, because it may block on a hung disk. */
     private final AtomicBoolean isFollowing = new AtomicBoolean();
 
-    /** Ratis has taken it that this member is not to stand. */
+    /** Ratis has accepted the permanent pause. */
     private volatile boolean isEndTaken;
 
-    /** @param absentAt where a committed configuration lies that does not name this member; -1 = it was none before */
+    /**
+     * @param absentAt index of a committed configuration that excludes this member; -1 = it was never a member before
+     */
     public ElectionControl(RaftServer server, RaftServer.Division division, long absentAt) {
         this.server = server;
         this.division = division;
@@ -88,8 +93,9 @@ public final class ElectionControl {
     }
 
     /**
-     * From now on this member does not stand, until its division is opened anew. To be called until it succeeds: Ratis refuses
-     * for one that is still being let in (Ratis: {@code RaftServerImpl#leaderElectionManagementAsync}), which will stand later.
+     * Pauses elections until the division is reopened. Retry until it succeeds: Ratis rejects the request for a member
+     * that is still being added (Ratis: {@code RaftServerImpl#leaderElectionManagementAsync}), which would campaign
+     * later.
      */
     public synchronized CompletableFuture<Void> end() {
         ended = true;
@@ -99,10 +105,10 @@ public final class ElectionControl {
     }
 
     /**
-     * Lets the member vote if it waits to be told that it may. Before the request of the candidate is delivered, so that it
-     * counts.
+     * Lets the member vote if it is still waiting for a leader to activate it. Call it before the candidate's request
+     * is delivered, so that the vote counts.
      */
-    public void takePartUntold(RaftPeerId candidate) {
+    public void activateUninformedVoter(RaftPeerId candidate) {
         DivisionInfo info = division.getInfo();
         RaftConfiguration configuration = division.getRaftConf();
         if (info.getLifeCycleState() != LifeCycle.State.STARTING
@@ -119,37 +125,38 @@ public final class ElectionControl {
         if (!follow(candidate, term)) {
             return;
         }
-        // By what it knows it is no voter: it would close itself when it stood for election (Ratis:
+        // Its own configuration does not list it as a voter, so it would close itself if it started an election (Ratis:
         // LeaderElection#askForVotes).
         synchronized (this) {
-            untold = true;
+            uninformed = true;
             logFailure(setSwitch());
         }
     }
 
     /**
-     * Lets a candidate stand again that has ceased to. It does when it cannot write its next term, as on a full disk (Ratis:
-     * {@code LeaderElection#runImpl}), or when its turn came while it was not to stand (Ratis: {@code
-     * RoleInfo#startLeaderElection}), and waits for a leader then; there may never be one without it.
+     * Turns a stuck candidate back into a follower. A candidate stops campaigning when it cannot write its next term,
+     * as on a full disk (Ratis: {@code LeaderElection#runImpl}), or when it timed out while its elections were paused
+     * (Ratis: {@code RoleInfo#startLeaderElection}). It then waits for a leader, which may be impossible to elect
+     * without it.
      *
-     * <p>Nothing is written for that, and no term raised: the member comes to stand by itself when it hears nobody.
+     * <p>This writes nothing and raises no term. The member starts an election by itself at its next timeout.
      */
-    void standAgain() {
+    void unblockCandidate() {
         if (isFollowing.compareAndSet(false, true)) {
             try {
-                standAgainNow();
+                unblockCandidateNow();
             } finally {
                 isFollowing.set(false);
             }
         }
     }
 
-    private void standAgainNow() {
+    private void unblockCandidateNow() {
         // First: if the term rises meanwhile, the heartbeat is refused, and names no wrong leader for the new one.
         long term = division.getInfo().getCurrentTerm();
         if (mayStand() && isIdleCandidate()) {
             RaftPeerId self = division.getId();
-            // One that was kept from standing still knows the leader of this term, and believes no other.
+            // A member whose elections were paused still knows the leader of this term, and accepts no other.
             RaftPeerId other = Stream.concat(
                             Stream.ofNullable(division.getInfo().getLeaderId()),
                             division.getRaftConf().getCurrentPeers().stream().map(RaftPeer::getId))
@@ -162,8 +169,8 @@ public final class ElectionControl {
     }
 
     /**
-     * Whether it seems to be a candidate that was kept from standing. One that stands forgets its leader; but so does one that has
-     * voted, so the end of a replay counts too, once. Waits for nothing.
+     * Whether the member appears to be a candidate whose election was suppressed. Such a candidate normally still knows
+     * its leader. But voting also clears the leader, so the end of a replay counts too, once. Does not block.
      */
     boolean hasMissedItsTurn() {
         DivisionInfo info = division.getInfo();
@@ -208,30 +215,33 @@ public final class ElectionControl {
     }
 
     /**
-     * A leader is there, and tells the member all it did not know: it may stand as every voter does, unless it never may. Costs
-     * next to nothing when nothing follows, and may be called with each message of a leader.
+     * Notes contact with a leader, which brings the member's configuration up to date, so that it may campaign unless
+     * another reason forbids it. Cheap enough to call indefinitelyy message of a leader.
      */
-    public void isTold() {
-        lookAtReplay();
-        if (!untold) {
+    public void onLeaderContact() {
+        checkReplay();
+        if (!uninformed) {
             return;
         }
         synchronized (this) {
-            untold = false;
+            uninformed = false;
             logFailure(setSwitch());
         }
     }
 
-    /** Keeps the member from standing while it has much to apply, and no longer. To be called often; waits for no disk. */
-    void lookAtReplay() {
+    /**
+     * Pauses elections while the member has many entries to apply, and resumes them afterwards. Call it often; it does
+     * no IO.
+     */
+    void checkReplay() {
         if (division.getInfo().getLifeCycleState() != LifeCycle.State.RUNNING
-                || (hasMuchToApply() == replays && !isSwitchInDoubt)) {
+                || (hasMuchToApply() == replaying && !isSwitchInDoubt)) {
             return;
         }
         synchronized (this) {
-            replays = hasMuchToApply();
+            replaying = hasMuchToApply();
             logFailure(setSwitch());
-            hasReplayed.set(!replays);
+            hasReplayed.set(!replaying);
         }
     }
 
@@ -241,14 +251,14 @@ public final class ElectionControl {
                 > MOST_UNAPPLIED;
     }
 
-    /** Whether nothing keeps the member from standing. */
+    /** Whether the member may start elections. */
     synchronized boolean mayStand() {
-        return !ended && !untold && !replays;
+        return !ended && !uninformed && !replaying;
     }
 
     /**
-     * Tells Ratis whether the member may stand. To be called under this: the request is carried out before the call returns (Ratis:
-     * {@code RaftServerImpl#executeSubmitServerRequestAsync}), so the last one says what holds.
+     * Pauses or resumes elections in Ratis. Call it under this object's lock: the request is executed before the call
+     * returns (Ratis: {@code RaftServerImpl#executeSubmitServerRequestAsync}), so the last call wins.
      */
     private CompletableFuture<Void> setSwitch() {
         RaftPeerId self = division.getId();

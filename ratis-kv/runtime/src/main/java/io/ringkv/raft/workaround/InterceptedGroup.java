@@ -7,24 +7,29 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
-/** A group whose promises {@link RaftRpcInterceptor} keeps: what it has promised, and signs that it has forgotten some of it. Thread-safe. */
+/**
+ * The state that {@link RaftRpcInterceptor} keeps for one group: its {@link AckStateFile}, and counters that detect a
+ * lost log tail or a missing leader. Thread-safe.
+ */
 final class InterceptedGroup {
     /**
-     * So many refusals in a row, for the same missing entry, are no search for the place where two logs part. The leader knows of
-     * an acknowledgement that this log does not keep, and never goes below it (Ratis: {@code
-     * LogAppenderBase#getNextIndexForInconsistency}). It asks with every heartbeat, some ten times a second.
+     * This many consecutive rejections for the same missing entry are no longer a search for the point where two logs
+     * diverge. The leader remembers an acknowledgement for an entry that this log has lost, and never goes below it
+     * (Ratis: {@code LogAppenderBase#getNextIndexForInconsistency}). It retries with every heartbeat, about ten times a
+     * second.
      */
     private static final int MOST_EQUAL_REFUSALS = 100;
 
     /**
-     * Refusals that are further apart are no such row. Where the connection for entries is dead, and that for heartbeats is not, the
-     * leader takes what it has sent for received, and is refused once in three seconds: what it goes by is gone, not what is here.
+     * Rejections that are further apart do not count as consecutive. If only the connection for entries is dead, the
+     * leader assumes that its entries arrived and is rejected once every three seconds, although this log has lost
+     * nothing.
      */
-    private static final long ROW_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long REFUSAL_GAP_MAX_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * So many requests for a vote in a row, and nothing from a leader between them: there is none. A candidate asks about once
-     * per election timeout, a leader is heard several times in one.
+     * This many vote requests without a message from a leader in between mean that there is no leader. A candidate asks
+     * about once per election timeout, while a leader sends several heartbeats in that time.
      */
     private static final int MOST_REQUESTS_WITHOUT_LEADER = 4;
 
@@ -32,7 +37,7 @@ final class InterceptedGroup {
 
     final AckStateFile file;
     final RaftRpcInterceptor.Member member;
-    /** Whether it had nothing of the group but the list of its first voters when it was opened. */
+    /** Whether the member had only the list of initial voters when the group was opened. */
     final boolean isBeginning;
     /** The log was seen to reach so far. */
     volatile long seenEnd = -1;
@@ -42,8 +47,8 @@ final class InterceptedGroup {
     private long refusedNanos;
     private int refusals;
     private final AtomicInteger requestsWithoutLeader = new AtomicInteger();
-    /** Held while a request that binds the member is taken in. Heartbeats bind nobody, and must not wait behind entries. */
-    final ReentrantLock binding = new ReentrantLock();
+    /** Held while Ratis handles an append, a snapshot chunk or an election request. Heartbeats bypass it. */
+    final ReentrantLock requestLock = new ReentrantLock();
 
     InterceptedGroup(AckStateFile file, RaftRpcInterceptor.Member member, boolean isBeginning) {
         this.file = file;
@@ -51,34 +56,35 @@ final class InterceptedGroup {
         this.isBeginning = isBeginning;
     }
 
-    /** It has taken an entry. A heartbeat that succeeds is no such sign: it may name no entry. */
-    void takes() {
+    /** Resets the count of rejections. A successful heartbeat does not, because it may refer to no entry. */
+    void onEntryAccepted() {
         refusedAt = NEVER;
     }
 
-    void refusesAt(long nextIndex) {
+    void onAppendRejected(long nextIndex) {
         long now = System.nanoTime();
-        refusals = nextIndex == refusedAt && now - refusedNanos < ROW_NANOS ? refusals + 1 : 1;
+        refusals = nextIndex == refusedAt && now - refusedNanos < REFUSAL_GAP_MAX_NANOS ? refusals + 1 : 1;
         refusedAt = nextIndex;
         refusedNanos = now;
         if (refusals == MOST_EQUAL_REFUSALS) {
-            member.hasForgotten("its leader knows of entries from " + nextIndex + " on that it acknowledged");
+            member.onEntriesLost("its leader knows that it acknowledged entries from index " + nextIndex
+                    + " on, which its log lacks");
         }
     }
 
-    void isAskedBy(ByteString candidate) {
+    void onVoteRequest(ByteString candidate) {
         if (requestsWithoutLeader.incrementAndGet() >= MOST_REQUESTS_WITHOUT_LEADER) {
             requestsWithoutLeader.set(0);
-            member.isNeededBy(RaftPeerId.valueOf(candidate));
+            member.onVoteNeeded(RaftPeerId.valueOf(candidate));
         }
     }
 
-    void isLed() {
+    void onLeaderContact() {
         requestsWithoutLeader.set(0);
-        member.isLed();
+        member.onLeaderContact();
     }
 
-    void hears(long committed) {
+    void checkReportedCommit(long committed) {
         if (committed <= seenEnd) {
             return;
         }
@@ -89,7 +95,7 @@ final class InterceptedGroup {
         }
         seenEnd = Math.max(end, committed);
         if (end < committed) {
-            member.hasForgotten("its log ends at " + end + ", but its leader knows that it held entries up to "
+            member.onEntriesLost("its log ends at " + end + ", but its leader knows that it held entries up to "
                     + committed + " as committed");
         }
     }

@@ -4,18 +4,18 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.server.raftlog.RaftLog;
 
 /**
- * Up to where a leader may tell a follower that entries are committed: the last entry that both are known to have (Raft, figure
- * 2, AppendEntries, rule 5).
+ * Caps the commit index of an append request at the last entry that leader and follower are both known to have (Raft
+ * paper, figure 2, AppendEntries, rule 5).
  *
- * <p>Ratis reckons one too many when a request names no entry before its own (Ratis: {@code
- * ServerImplUtils#effectiveCommitIndex}). A follower whose entry at that place comes from a former leader, who told nobody else
- * of it, takes it for committed then, applies it, and refuses the right one for ever.
+ * <p>Ratis allows one entry too many when a request has no previous entry (Ratis:
+ * {@code ServerImplUtils#effectiveCommitIndex}). If the follower holds an uncommitted entry of a former leader at that
+ * index, it treats that entry as committed, applies it, and rejects the correct one permanently.
  */
 final class LeaderCommit {
     private LeaderCommit() {}
 
-    /** The request, with no more said to be committed than it proves. */
-    static AppendEntriesRequestProto proved(AppendEntriesRequestProto request) {
+    /** Returns the request with its commit index capped. */
+    static AppendEntriesRequestProto withCappedCommit(AppendEntriesRequestProto request) {
         if (request.hasPreviousLog()) {
             return request;
         }

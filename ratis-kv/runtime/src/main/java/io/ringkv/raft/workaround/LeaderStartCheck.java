@@ -7,14 +7,14 @@ import org.apache.ratis.server.storage.RaftStorageMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a member may begin to lead that Ratis has made a leader.
+ * Safety checks for a member that Ratis has just made leader.
  *
  * <ul>
- *   <li>It must have won its present term. Ratis asks for that, lets go of the division's monitor, and makes it a leader in the term it
- *       has by then, if only it is a candidate again (Ratis: {@code LeaderElection#runImpl}, {@code RaftServerImpl#changeToLeader}):
- *       there could be two leaders in one term.
- *   <li>The end of its log that was cut off must be gone from the disk. Ratis counts what the leader itself has written, and until then
- *       that speaks of entries that are no longer in the log (see {@link TruncatedLog}).
+ *   <li>It must have won its current term. Ratis checks the result, releases the division's monitor, and then makes the
+ *       member leader in whatever term it has by then, provided that it is a candidate again (Ratis:
+ *       {@code LeaderElection#runImpl}, {@code RaftServerImpl#changeToLeader}). That allows two leaders in one term.
+ *   <li>A pending truncation of its log must have reached the disk. Ratis counts the leader's own flush index towards a
+ *       commit, and until then that index refers to truncated entries (see {@link TruncatedLog}).
  * </ul>
  */
 public final class LeaderStartCheck {
@@ -24,20 +24,22 @@ public final class LeaderStartCheck {
     private LeaderStartCheck() {}
 
     /**
-     * Looks, and waits for the disk if it must.
+     * Runs the checks, waiting for a pending truncation if necessary.
      *
      * @param term the present one
      * @return why it must not lead; null if it may
      */
     public static @Nullable String flaw(RaftStorage storage, long term, RaftPeerId self, TruncatedLog log) {
         try {
-            RaftStorageMetadata promised = storage.getMetadataFile().getMetadata();
-            if (promised.getTerm() != term || !self.equals(promised.getVotedFor())) {
-                return "its election was overtaken: it leads in term " + term + ", and its vote is " + promised;
+            RaftStorageMetadata stored = storage.getMetadataFile().getMetadata();
+            if (stored.getTerm() != term || !self.equals(stored.getVotedFor())) {
+                return "it did not win the election of its current term " + term + "; its stored vote is " + stored;
             }
         } catch (IOException e) {
             return "its vote cannot be read: " + e.getMessage();
         }
-        return log.awaitWhole(CUT_MILLIS) ? null : "the end of its log was not cut off within " + CUT_MILLIS + " ms";
+        return log.awaitWhole(CUT_MILLIS)
+                ? null
+                : "the truncation of its log did not finish within " + CUT_MILLIS + " ms";
     }
 }

@@ -14,26 +14,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets the log of a group that was opened let go of the entries it has in memory. Ratis notes up to where they may leave it
- * when it closes a file, and begins at the snapshot (Ratis: {@code SegmentedRaftLog#openImpl}). So a member that reads its log
- * again after a restart, all of it since the snapshot, would keep it all in the heap until the next file is full: gigabytes
- * where the state is large, and a process that ends for want of memory at each start.
+ * Lets Ratis evict replayed log segments from the heap after a restart. Ratis starts its eviction limit at the snapshot
+ * and advances it only when it closes a segment (Ratis: {@code SegmentedRaftLog#openImpl}). A restarted member would
+ * keep all entries since the snapshot in the heap until the next segment is full. With a large state that is gigabytes,
+ * and the process would run out of memory at every start.
  *
- * <p>Invariant: what is let go of earlier than Ratis would is applied, thus never cut off, and lies in a file that was closed
- * before the group was opened.
+ * <p>Invariant: an entry that is evicted earlier than Ratis would evict it is applied, and so is never truncated, and
+ * lies in a segment that was closed before the group was opened.
  *
  * <p>Thread-safe.
  */
 public final class LogCache {
     private static final Logger LOG = LoggerFactory.getLogger(LogCache.class);
 
-    /** Last entries of the files that were closed then, and are not applied again yet. */
+    /** End indexes of the segments that were closed before the group was opened and are not replayed yet. */
     private final Deque<Long> closedEnds = new ArrayDeque<>();
 
     private final Callable<RaftLog> log;
     private volatile long next = Long.MAX_VALUE;
 
-    /** Up to where entries may leave memory. Asked for with the first entry: while a group is closed its log cannot be found any more. */
+    /** Ratis' eviction limit. Looked up at the first entry, because the log cannot be found while the group closes. */
     private @Nullable RaftLogIndex limit;
 
     /** @param log asked for it once it is open */
@@ -96,7 +96,7 @@ public final class LogCache {
     }
 
     /**
-     * Ends the thread that looks after the memory of a log that could not be opened. Ratis forgets it, and with it the log's
+     * Stops the cache eviction thread of a log that failed to open. Ratis leaks that thread, and with it the log's
      * buffer (Ratis: constructor of {@code SegmentedRaftLog}).
      */
     public static void abandon(RaftGroupMemberId member) {

@@ -45,10 +45,10 @@ public final class PacedGrpc implements RpcType {
         return new Factory(parameters, parameters.getNonNull(RATE, TransferRate.class));
     }
 
-    /** Parameters for a server with this transport, which keeps to the rate, and whose answers pass the keeper. */
-    public static Parameters parameters(TransferRate rate, RaftRpcInterceptor keeper) {
+    /** Creates the parameters for a server that uses this transport, with the given rate limit and interceptor. */
+    public static Parameters parameters(TransferRate rate, RaftRpcInterceptor interceptor) {
         Parameters parameters = new Parameters();
-        GrpcConfigKeys.Server.setServicesCustomizer(parameters, (builder, types) -> builder.intercept(keeper));
+        GrpcConfigKeys.Server.setServicesCustomizer(parameters, (builder, types) -> builder.intercept(interceptor));
         parameters.put(RATE, rate, TransferRate.class);
         return parameters;
     }
@@ -72,7 +72,7 @@ public final class PacedGrpc implements RpcType {
 
         private final TransferRate rate;
 
-        /** Since when entries have been missed; 0 = none are. */
+        /** Since when sent entries have been unacknowledged with no request in flight; 0 = there are none. */
         private long missedSince;
 
         Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, TransferRate rate) {
@@ -83,17 +83,18 @@ public final class PacedGrpc implements RpcType {
         /** Asked by the thread of this appender, several times a second. */
         @Override
         public boolean shouldSendAppendEntries() {
-            sendAgainWhatWasLost();
+            resendUnacknowledgedEntry();
             return super.shouldSendAppendEntries();
         }
 
         /**
-         * When a connection breaks, Ratis goes on after the entries that were on the way (Ratis: {@code GrpcLogAppender#resetClient}).
-         * The follower may have them, but says so only with the next entry, and the leader might wait for just that to commit them.
-         * So when nothing is on the way any more, and not all is acknowledged, the last entry is sent again. Unless the follower has
-         * said since that it knows the entry as committed: then it has it, and would refuse it for ever.
+         * Resends the last entry if no request is in flight and it is not acknowledged. After a connection breaks,
+         * Ratis continues after the entries that were in flight (Ratis: {@code GrpcLogAppender#resetClient}). The
+         * follower may have them, but acknowledges them only with the next entry, which may delay their commit
+         * indefinitely. If the follower has since reported the entry as committed, it has the entry and would reject it
+         * every time, so its match index is advanced instead.
          */
-        private void sendAgainWhatWasLost() {
+        private void resendUnacknowledgedEntry() {
             FollowerInfo follower = getFollower();
             long next = follower.getNextIndex();
             boolean isMissed = !hasPendingDataRequests()
@@ -149,14 +150,14 @@ public final class PacedGrpc implements RpcType {
         }
 
         /**
-         * Gives up a transfer whose stream has failed. Ratis would go on and put parts into the broken stream until too many
-         * are unanswered, and then wait for their time limit, while the follower hears nothing (Ratis: {@code
-         * StreamObserverWithTimeout#acquire}).
+         * Aborts a transfer whose stream has failed. Ratis would keep writing chunks to the broken stream until too
+         * many are unacknowledged and then wait for their timeout, while the follower receives nothing (Ratis:
+         * {@code StreamObserverWithTimeout#acquire}).
          */
         private void checkReceiver() {
             FollowerInfo.ErrorState errors = getFollower().getErrorState();
             if (errors.getErrorCountToDelay() > 0) {
-                // Each error is told once; so the appender is told of one more, to wait before it tries again.
+                // Reading the error count consumes it, so add one to make the appender back off before it retries.
                 errors.updateErrorCount(true);
                 throw new IllegalStateException("the receiver of a snapshot failed");
             }

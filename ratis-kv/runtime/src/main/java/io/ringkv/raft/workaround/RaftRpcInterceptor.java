@@ -31,19 +31,19 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands between Ratis and the network, where all requests and answers between members pass.
+ * Intercepts the Raft RPCs that this member receives, and its replies, to enforce safety rules that Ratis does not.
  *
  * <ul>
- *   <li>It notes each promise of this member before the answer leaves (see {@link AckState}).
- *   <li>It notices when this member has lost a part of its log. A leader tells each follower up to which entry that follower once
- *       said to know the log as committed; if the log ends before that, entries are lost. The notes here may be lost with them,
- *       the leader's are not.
- *   <li>Of the requests that bind a member (entries, snapshots, votes, and the call to stand for election at once) it lets in
- *       one at a time per group. Ratis compares the term of a leader under its monitor, but takes the entries into the log after
- *       leaving it (Ratis: {@code RaftServerImpl#appendEntriesAsync}). A thread that is held up between the two would acknowledge
- *       an entry of a former leader after a vote for the next one, which does not have it; or put entries out of order.
- *   <li>It lets no leader say more than it knows (see {@link LeaderCommit}).
- *   <li>It ends calls that Ratis is not to see (see {@link CallAdmission}).
+ *   <li>It records the term, vote and acknowledged index before a reply leaves (see {@link AckState}).
+ *   <li>It detects that this member has lost part of its log. A leader tells each follower the commit index that the
+ *       follower last reported; if the log ends before it, entries are lost. This works even if the local
+ *       {@link AckState} was lost with them.
+ *   <li>It passes appends, snapshot chunks, vote requests and {@code startLeaderElection} to Ratis one at a time per
+ *       group. Ratis checks the leader's term under its monitor, but appends after leaving it (Ratis:
+ *       {@code RaftServerImpl#appendEntriesAsync}). A thread that is delayed in between could append out of order, or
+ *       acknowledge a former leader's entry after a vote for a new leader that lacks it.
+ *   <li>It caps the leader's commit index (see {@link LeaderCommit}).
+ *   <li>It rejects calls that Ratis must not see (see {@link CallAdmission}).
  * </ul>
  */
 public final class RaftRpcInterceptor implements ServerInterceptor {
@@ -67,13 +67,13 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
         long term();
 
         /** The log lacks what this member acknowledged. Called on a network thread: must be short. */
-        void hasForgotten(String how);
+        void onEntriesLost(String how);
 
-        /** A candidate goes on asking for its vote, and no leader is there. As above. */
-        void isNeededBy(RaftPeerId candidate);
+        /** A candidate keeps asking for this member's vote, and there is no leader. Must be short. */
+        void onVoteNeeded(RaftPeerId candidate);
 
-        /** A leader is there: called with each of its messages. As above. */
-        void isLed();
+        /** Called for each message of a leader. Must be short. */
+        void onLeaderContact();
     }
 
     private final ByteString self;
@@ -84,36 +84,36 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     /**
-     * Keeps the promises of a group from now on.
+     * Starts intercepting the RPCs of a group.
      *
-     * @param isBeginning whether this member has nothing of the group yet but the list of its first voters
+     * @param isBeginning whether this member has only the list of the group's initial voters so far
      */
-    public void keep(RaftGroupId group, AckStateFile file, Member member, boolean isBeginning) {
+    public void track(RaftGroupId group, AckStateFile file, Member member, boolean isBeginning) {
         groups.put(group.toByteString(), new InterceptedGroup(file, member, isBeginning));
     }
 
     /** Whether the group is open, or being opened. */
-    public boolean keeps(RaftGroupId group) {
+    public boolean isTracked(RaftGroupId group) {
         return groups.containsKey(group.toByteString());
     }
 
-    /** The group was closed: it promises nothing more. */
+    /** Stops intercepting a group that was closed, and closes its file. */
     public void release(RaftGroupId group) {
-        InterceptedGroup kept = groups.remove(group.toByteString());
-        if (kept != null) {
-            kept.file.close();
+        InterceptedGroup tracked = groups.remove(group.toByteString());
+        if (tracked != null) {
+            tracked.file.close();
         }
     }
 
     public void releaseAll() {
-        groups.values().forEach(kept -> kept.file.close());
+        groups.values().forEach(tracked -> tracked.file.close());
         groups.clear();
     }
 
-    /** Where promises of this group are kept; null when it is not open. */
+    /** The {@link AckStateFile} of a group; null if the group is not open. */
     public @Nullable AckStateFile file(RaftGroupId group) {
-        InterceptedGroup kept = groups.get(group.toByteString());
-        return kept == null ? null : kept.file;
+        InterceptedGroup tracked = groups.get(group.toByteString());
+        return tracked == null ? null : tracked.file;
     }
 
     @Override
@@ -123,9 +123,9 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                 call.getMethodDescriptor().getServiceName())) {
             return next.startCall(call, headers);
         }
-        Answers<Q, R> answers = new Answers<>(call);
+        InterceptedCall<Q, R> answers = new InterceptedCall<>(call);
         return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
-            /** Of a call with one request, which is carried out when the caller has said all. */
+            /** The group of a unary election call, which gRPC executes at half-close. */
             private @Nullable InterceptedGroup elects;
 
             private final CallAdmission admission = new CallAdmission(self, RaftRpcInterceptor.this::of);
@@ -144,7 +144,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                 }
                 InterceptedGroup bound = null;
                 if (message instanceof AppendEntriesRequestProto request) {
-                    heard(request);
+                    onAppendRequest(request);
                     bound = request.getEntriesCount() == 0 ? null : of(request.getServerRequest());
                 } else if (message instanceof InstallSnapshotRequestProto request) {
                     bound = of(request.getServerRequest());
@@ -152,13 +152,13 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                     answers.asked = request;
                     elects = of(request.getServerRequest());
                     if (elects != null) {
-                        elects.isAskedBy(request.getServerRequest().getRequestorId());
+                        elects.onVoteRequest(request.getServerRequest().getRequestorId());
                     }
                 } else if (message instanceof StartLeaderElectionRequestProto request) {
                     elects = of(request.getServerRequest());
                 }
-                InterceptedGroup kept = bound;
-                oneAtATime(bound, () -> super.onMessage(proved(message, kept)));
+                InterceptedGroup tracked = bound;
+                oneAtATime(bound, () -> super.onMessage(sanitized(message, tracked)));
             }
 
             @Override
@@ -171,18 +171,18 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     @SuppressWarnings("unchecked") // a message is replaced by one of its type
-    private static <Q> Q proved(Q message, @Nullable InterceptedGroup kept) {
+    private static <Q> Q sanitized(Q message, @Nullable InterceptedGroup tracked) {
         if (message instanceof AppendEntriesRequestProto request) {
-            return (Q) LeaderCommit.proved(request);
+            return (Q) LeaderCommit.withCappedCommit(request);
         }
-        return message instanceof InstallSnapshotRequestProto request && kept != null
-                ? (Q) withoutOldVoters(request, kept.member.term())
+        return message instanceof InstallSnapshotRequestProto request && tracked != null
+                ? (Q) withoutOldVoters(request, tracked.member.term())
                 : message;
     }
 
     /**
-     * Of a former leader the voters it knew are not taken. Ratis refuses its snapshot, and goes by its voters all the same (Ratis:
-     * {@code SnapshotInstallationHandler#installSnapshotImpl}).
+     * Strips the configuration from a former leader's request. Ratis rejects the snapshot but would still adopt its
+     * voters (Ratis: {@code SnapshotInstallationHandler#installSnapshotImpl}).
      */
     static InstallSnapshotRequestProto withoutOldVoters(InstallSnapshotRequestProto request, long term) {
         return request.getLeaderTerm() < term && request.hasLastRaftConfigurationLogEntryProto()
@@ -195,25 +195,25 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
             request.run();
             return;
         }
-        bound.binding.lock();
+        bound.requestLock.lock();
         try {
             request.run();
         } finally {
-            bound.binding.unlock();
+            bound.requestLock.unlock();
         }
     }
 
-    private final class Answers<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final class InterceptedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
         /** The request that is answered; there is one in a call for a vote. */
         private volatile @Nullable RequestVoteRequestProto asked;
 
         private final AtomicBoolean isClosed = new AtomicBoolean();
 
-        Answers(ServerCall<Q, R> call) {
+        InterceptedCall(ServerCall<Q, R> call) {
             super(call);
         }
 
-        /** Both Ratis and this keeper may have a reason; gRPC takes a second one for an error. */
+        /** Both Ratis and this interceptor may close the call, and gRPC treats a second close as an error. */
         @Override
         public void close(Status status, Metadata trailers) {
             if (isClosed.compareAndSet(false, true)) {
@@ -225,20 +225,20 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
         @SuppressWarnings("unchecked") // a message is replaced by one of its type
         public void sendMessage(R message) {
             if (message instanceof AppendEntriesReplyProto reply) {
-                super.sendMessage((R) kept(reply));
+                super.sendMessage((R) checkAndRecord(reply));
                 return;
             }
             if (message instanceof RequestVoteReplyProto reply) {
-                said(reply, asked);
-                InterceptedGroup kept = of(reply.getServerReply());
+                recordReply(reply, asked);
+                InterceptedGroup tracked = of(reply.getServerReply());
                 super.sendMessage(
-                        (R) (kept != null && kept.isBeginning ? counted(reply, kept.file.promises()) : reply));
+                        (R) (tracked != null && tracked.isBeginning ? counted(reply, tracked.file.ackState()) : reply));
                 return;
             }
             if (message instanceof InstallSnapshotReplyProto reply) {
-                InterceptedGroup kept = of(reply.getServerReply());
-                if (kept != null) {
-                    kept.file.answers(reply.getTerm());
+                InterceptedGroup tracked = of(reply.getServerReply());
+                if (tracked != null) {
+                    tracked.file.answers(reply.getTerm());
                 }
             }
             super.sendMessage(message);
@@ -246,14 +246,14 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     /**
-     * The vote of a first voter, so that it counts. A candidate that knows committed entries does not count that of a voter
-     * without any (Ratis: {@code LeaderElection#nonEmptyLog}), which may have lost them. One that has never acknowledged any has
-     * lost none: it was only late, and nobody might lead without its vote. It says nothing of its log, as older versions of
-     * Ratis do.
+     * Makes the vote of a late initial voter count. A candidate that has committed entries ignores the vote of a member
+     * with an empty log (Ratis: {@code LeaderElection#nonEmptyLog}), which may have lost its disk. A member that never
+     * acknowledged an entry has lost none, and its vote may be needed. So its reply omits the last entry, as older
+     * versions of Ratis do.
      */
-    static RequestVoteReplyProto counted(RequestVoteReplyProto reply, AckState promises) {
+    static RequestVoteReplyProto counted(RequestVoteReplyProto reply, AckState ackState) {
         boolean hasNoEntry = reply.getLastEntry().getTerm() == 0;
-        boolean hadNone = promises.acknowledged().equals(LogPosition.NONE) && promises.committed() < 0;
+        boolean hadNone = ackState.acknowledged().equals(LogPosition.NONE) && ackState.committed() < 0;
         return hasNoEntry && hadNone ? reply.toBuilder().clearLastEntry().build() : reply;
     }
 
@@ -266,33 +266,33 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     /**
-     * The reply, with no more said to be committed than is on disk here: Ratis answers a heartbeat with what the leader has
-     * committed (Ratis: {@code RaftServerImpl#appendEntriesAsync}). The leader would remember it, and hold it against this member
-     * when its process ended before the disk had it.
+     * Caps the commit index of a heartbeat reply at what is on disk here. Ratis replies with the leader's commit index
+     * (Ratis: {@code RaftServerImpl#appendEntriesAsync}). The leader remembers it, so after a crash before the fsync
+     * this member would appear to have lost entries.
      */
     private AppendEntriesReplyProto onDisk(AppendEntriesReplyProto reply) {
-        InterceptedGroup kept = reply.getIsHearbeat() ? of(reply.getServerReply()) : null;
-        long committed = kept == null ? Member.UNKNOWN : kept.member.committed();
+        InterceptedGroup tracked = reply.getIsHearbeat() ? of(reply.getServerReply()) : null;
+        long committed = tracked == null ? Member.UNKNOWN : tracked.member.committed();
         return reply.getFollowerCommit() <= committed
                 ? reply
                 : reply.toBuilder().setFollowerCommit(committed).build();
     }
 
-    /** The reply, once it is noted; no other than can be kept. */
-    private AppendEntriesReplyProto kept(AppendEntriesReplyProto reply) {
-        AppendEntriesReplyProto kept = onDisk(reply);
-        InterceptedGroup group = of(kept.getServerReply());
+    /** Returns a reply that claims no more than is on disk, after recording it. */
+    private AppendEntriesReplyProto checkAndRecord(AppendEntriesReplyProto reply) {
+        AppendEntriesReplyProto capped = onDisk(reply);
+        InterceptedGroup group = of(capped.getServerReply());
         if (group == null) {
-            return kept;
+            return capped;
         }
-        long flushed = isAcknowledgement(kept) ? group.member.flushed() : Member.UNKNOWN;
-        if (kept.getMatchIndex() > flushed) {
-            group.file.answers(kept.getTerm());
-            group.takes(); // what Ratis refuses between two of these is no sign of a log that has forgotten
-            return notYet(kept, flushed);
+        long flushed = isAcknowledgement(capped) ? group.member.flushed() : Member.UNKNOWN;
+        if (capped.getMatchIndex() > flushed) {
+            group.file.answers(capped.getTerm());
+            group.onEntryAccepted(); // rejections between two such replies do not indicate a lost log tail
+            return notYet(capped, flushed);
         }
-        said(kept, group);
-        return kept;
+        recordReply(capped, group);
+        return capped;
     }
 
     private static boolean isAcknowledgement(AppendEntriesReplyProto reply) {
@@ -300,9 +300,10 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     /**
-     * Instead of an acknowledgement: "send again what follows the last entry on disk". Ratis acknowledges an entry that it knows
-     * already without looking whether it was written (Ratis: {@code SegmentedRaftLog#appendImpl}). One that is sent again, as after
-     * a broken connection, may still be on its way to the disk, or have failed to get there.
+     * Replaces an acknowledgement with a request to resend everything after the last entry on disk. Ratis acknowledges
+     * an entry that it already has without checking that it was fsynced (Ratis: {@code SegmentedRaftLog#appendImpl}).
+     * An entry that is resent after a broken connection may still be on its way to the disk, or its write may have
+     * failed.
      */
     static AppendEntriesReplyProto notYet(AppendEntriesReplyProto reply, long flushed) {
         return reply.toBuilder()
@@ -313,53 +314,53 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                 .build();
     }
 
-    private static void said(AppendEntriesReplyProto reply, InterceptedGroup kept) {
+    private static void recordReply(AppendEntriesReplyProto reply, InterceptedGroup tracked) {
         if (isAcknowledgement(reply)) {
-            kept.file.acknowledges(
+            tracked.file.acknowledges(
                     reply.getTerm(), reply.getMatchIndex(), Math.min(reply.getFollowerCommit(), reply.getMatchIndex()));
-            kept.takes();
+            tracked.onEntryAccepted();
             return;
         }
-        kept.file.answers(reply.getTerm());
-        LogPosition acknowledged = kept.file.promises().acknowledged();
+        tracked.file.answers(reply.getTerm());
+        LogPosition acknowledged = tracked.file.ackState().acknowledged();
         if (acknowledged.term() == reply.getTerm()) {
-            // What it says of commits may be ahead of its disk (Ratis: RaftServerImpl#appendEntriesAsync).
-            kept.file.commits(Math.min(reply.getFollowerCommit(), acknowledged.index()));
+            // The reported commit index may be ahead of the disk (Ratis: RaftServerImpl#appendEntriesAsync).
+            tracked.file.commits(Math.min(reply.getFollowerCommit(), acknowledged.index()));
         }
         if (reply.getResult() == AppendResult.INCONSISTENCY) {
-            kept.refusesAt(reply.getNextIndex());
+            tracked.onAppendRejected(reply.getNextIndex());
         }
     }
 
-    private void said(RequestVoteReplyProto reply, @Nullable RequestVoteRequestProto asked) {
-        InterceptedGroup kept = of(reply.getServerReply());
-        if (kept == null) {
+    private void recordReply(RequestVoteReplyProto reply, @Nullable RequestVoteRequestProto asked) {
+        InterceptedGroup tracked = of(reply.getServerReply());
+        if (tracked == null) {
             return;
         }
-        // An agreeable answer to a question before an election binds nobody.
+        // A granted pre-vote is not binding.
         if (asked != null && !asked.getPreVote() && reply.getServerReply().getSuccess()) {
-            kept.file.votes(
+            tracked.file.votes(
                     reply.getTerm(),
                     Long.parseUnsignedLong(
                             asked.getServerRequest().getRequestorId().toStringUtf8(), 16));
         } else {
-            kept.file.answers(reply.getTerm());
+            tracked.file.answers(reply.getTerm());
         }
     }
 
-    private void heard(AppendEntriesRequestProto request) {
-        InterceptedGroup kept = of(request.getServerRequest());
-        if (kept == null) {
+    private void onAppendRequest(AppendEntriesRequestProto request) {
+        InterceptedGroup tracked = of(request.getServerRequest());
+        if (tracked == null) {
             return;
         }
-        kept.isLed();
+        tracked.onLeaderContact();
         if (request.getInitializing()) {
-            // One that is being caught up may have been here before, in another life that its leader has not forgotten.
+            // The leader may still remember the commit index of a former replica on this server.
             return;
         }
         for (CommitInfoProto info : request.getCommitInfosList()) {
             if (info.getServer().getId().equals(self)) {
-                kept.hears(info.getCommitIndex());
+                tracked.checkReportedCommit(info.getCommitIndex());
             }
         }
     }

@@ -29,62 +29,66 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks after all divisions of a node, twice a second, where Ratis would leave them as they are for long:
+ * Checks all divisions of a node twice a second, and resolves stalls from which Ratis recovers late or never.
  *
  * <ul>
- *   <li>A leader that commits nothing although others could steps down ({@link CommitProgress}).
- *   <li>A connection that was cut without a word is made anew. Ratis has one to each other server, without keep-alive, and goes on
- *       sending there; after a partition the system tries again as late as the partition was long, up to two minutes, and where a
- *       firewall has forgotten the connection it never works again. So whoever was silent for long, in every group, and can be
- *       reached by a new connection, gets one. So does who answers, but has taken no entry for long although there are some: heartbeats
- *       have a connection of their own, and a firewall may have forgotten the other one.
- *   <li>A connection that calls without answer pile up on is made anew ({@link UnansweredCalls}).
- *   <li>A candidate that could not write its term, or has done with its replay, stands again ({@link ElectionControl#standAgain}).
- *   <li>A log that takes nothing for a minute, as its disk hangs, counts as one that cannot be written ({@link WriteProgress}).
+ *   <li>A leader that commits nothing although a majority could steps down ({@link CommitProgress}).
+ *   <li>A silently dropped connection is replaced. Ratis sets no keep-alive: after a partition, TCP backs off for about
+ *       as long as the partition lasted, up to two minutes, and a connection that a firewall has dropped never
+ *       recovers. So a peer gets a new connection if it is reachable and has long been unresponsive in every group. So
+ *       does a peer that answers heartbeats but accepts no pending entries, because heartbeats use a separate
+ *       connection.
+ *   <li>A connection on which unanswered calls accumulate is replaced ({@link UnansweredCalls}).
+ *   <li>A candidate that could not write its term, or has finished its replay, campaigns again
+ *       ({@link ElectionControl#unblockCandidate}).
+ *   <li>A log that makes no progress for a minute because its disk hangs counts as failed ({@link WriteProgress}).
  * </ul>
  *
- * <p>The watching thread never touches a disk, nor waits for others.
+ * <p>The watchdog thread never does IO or waits for other threads.
  */
 public final class RaftWatchdog implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RaftWatchdog.class);
 
-    private static final long LOOK_MILLIS = 500;
-    private static final int LOOKS_WITHOUT_COMMIT = 6;
+    private static final long CHECK_MILLIS = 500;
+    private static final int CHECKS_WITHOUT_COMMIT = 6;
 
     /** To step down ends a copy to a new member, which may have taken hours. */
-    private static final int LOOKS_WITHOUT_COMMIT_WHILE_COPYING = 60;
+    private static final int CHECKS_WITHOUT_COMMIT_WHILE_COPYING = 60;
 
-    private static final long PATIENCE_MILLIS = 3_000;
+    private static final long SILENCE_TIMEOUT_MILLIS = 3_000;
     private static final long HAND_OVER_MILLIS = 2_000;
     private static final int REACH_MILLIS = 1_000;
     private static final long NEXT_CONNECTION_MILLIS = 10_000;
-    private static final int LOOKS_BEFORE_STANDING_AGAIN = 10;
-    private static final int LOOKS_WITHOUT_ENTRY = 10;
+    private static final int CHECKS_BEFORE_UNBLOCKING = 10;
+    private static final int CHECKS_WITHOUT_ENTRY = 10;
 
-    /** Longer than disks over a network are away while they are moved. */
-    public static final long DISK_PATIENCE_MILLIS = 60_000;
+    /** Longer than network disks are unavailable during a migration. */
+    public static final long DISK_TIMEOUT_MILLIS = 60_000;
 
-    /** It may be a disk that hangs, and each new connection costs all groups what is on its way. */
+    /** The cause may be a hung disk, and each reconnect drops the in-flight requests of all groups. */
     private static final long NEXT_TRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** A group whose member has been silent for longer is closed there, or cut off in a way that no connection mends. */
-    private static final long LATELY_MILLIS = 60_000;
+    /**
+     * A member that is unresponsive for longer is closed on its server, or cut off in a way that a reconnect cannot
+     * fix.
+     */
+    private static final long PRESUMED_CLOSED_MILLIS = 60_000;
 
     private final long self;
     private final Collection<RaftDivision> divisions;
     private final RaftServerRpc rpc;
-    private final long patienceMillis;
-    private final long diskPatienceMillis;
+    private final long silenceTimeoutMillis;
+    private final long diskTimeoutMillis;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(RaftWatchdog::newThread);
-    private final ExecutorService aides = Executors.newCachedThreadPool(RaftWatchdog::newThread);
+    private final ExecutorService workers = Executors.newCachedThreadPool(RaftWatchdog::newThread);
 
     /** Only ever looked up, by the watching thread; divisions that are closed drop out. */
-    private final Map<RaftDivision, Looks> looks = new WeakHashMap<>();
+    private final Map<RaftDivision, DivisionHistory> histories = new WeakHashMap<>();
 
-    /** Who was given a new connection lately, or is being. */
+    /** Peers that were reconnected recently, or are being reconnected. */
     private final Set<Long> connected = ConcurrentHashMap.newKeySet();
 
-    /** Looks in a row in which a member took no entry of any group, though it lacked some. */
+    /** Consecutive checks in which a peer accepted no entry of any group although it lacked some. */
     private final Map<Long, Integer> withoutEntry = new HashMap<>();
 
     /** When a member that took no entry was given a new connection. */
@@ -92,7 +96,7 @@ public final class RaftWatchdog implements AutoCloseable {
 
     private final UnansweredCalls unanswered = new UnansweredCalls();
 
-    /** What one look finds about the followers of all groups that are led here. */
+    /** What one check finds about the followers of all groups that are led here. */
     private static final class Followers {
         /** The shortest of all groups. */
         private final Map<Long, Long> silentMillis = new HashMap<>();
@@ -100,41 +104,41 @@ public final class RaftWatchdog implements AutoCloseable {
         /** Whether those who lack entries have taken some. */
         private final Map<Long, Boolean> takes = new HashMap<>();
 
-        /** Who gets a copy. */
+        /** Peers that are receiving a snapshot or being caught up. */
         private final Set<Long> copying = new HashSet<>();
 
-        /** Whose member of some group is closed, as it seems. */
+        /** Peers on which the member of some group appears to be closed. */
         private final Set<Long> closed = new HashSet<>();
     }
 
-    private static final class Looks {
+    private static final class DivisionHistory {
         private final CommitProgress commits = new CommitProgress();
         private final WriteProgress writes = new WriteProgress();
-        private SnapshotReceivers receivers = new SnapshotReceivers(LOOK_MILLIS);
+        private SnapshotReceivers receivers = new SnapshotReceivers(CHECK_MILLIS);
         private Map<Long, Long> matches = Map.of();
         private int withoutLeader;
     }
 
     /**
-     * Begins.
+     * Starts the watchdog.
      *
-     * @param self this member, in all groups
-     * @param divisions those that are open, at any time
-     * @param electionTimeoutMillis the longest: members may be silent for half of that
-     * @param diskPatienceMillis a log that takes nothing for so long has failed
+     * @param self the id of this member in all groups
+     * @param divisions a live view of the open divisions
+     * @param electionTimeoutMillis the upper bound of the election timeout; members may be silent for half of it
+     * @param diskTimeoutMillis a log that makes no progress for this long has failed
      */
     public RaftWatchdog(
             long self,
             Collection<RaftDivision> divisions,
             RaftServerRpc rpc,
             long electionTimeoutMillis,
-            long diskPatienceMillis) {
+            long diskTimeoutMillis) {
         this.self = self;
         this.divisions = divisions;
         this.rpc = rpc;
-        this.patienceMillis = Math.max(PATIENCE_MILLIS, 2 * electionTimeoutMillis);
-        this.diskPatienceMillis = diskPatienceMillis;
-        var unused = timer.scheduleWithFixedDelay(this::lookAgain, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+        this.silenceTimeoutMillis = Math.max(SILENCE_TIMEOUT_MILLIS, 2 * electionTimeoutMillis);
+        this.diskTimeoutMillis = diskTimeoutMillis;
+        var unused = timer.scheduleWithFixedDelay(this::checkSafely, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static Thread newThread(Runnable task) {
@@ -143,36 +147,36 @@ public final class RaftWatchdog implements AutoCloseable {
         return thread;
     }
 
-    private void lookAgain() {
+    private void checkSafely() {
         try {
-            look();
+            check();
         } catch (RuntimeException | Error e) {
-            // It would end the repetition, also for want of memory outside of the heap, after which a process lives on.
+            // An uncaught throwable would cancel the periodic task, even a temporary lack of direct memory.
             LOG.error("event=raft-watch-failed", e);
         }
     }
 
-    private void look() {
+    private void check() {
         Followers seen = new Followers();
         Map<Long, String> missed = new HashMap<>();
         for (RaftDivision division : divisions) {
             DivisionState state = division.state();
-            Looks before = looks.computeIfAbsent(division, first -> new Looks());
-            lookAtDisk(division, before.writes);
-            division.candidacy().lookAtReplay();
+            DivisionHistory before = histories.computeIfAbsent(division, first -> new DivisionHistory());
+            checkDisk(division, before.writes);
+            division.elections().checkReplay();
             if (state.running() && state.leader()) {
                 before.withoutLeader = 0;
-                lookAtLeader(division, state, before, seen);
+                checkLeader(division, state, before, seen);
             } else {
-                before.receivers = new SnapshotReceivers(LOOK_MILLIS);
+                before.receivers = new SnapshotReceivers(CHECK_MILLIS);
                 boolean isLed = state.leaderHint() != 0 || !state.running();
                 before.withoutLeader = isLed ? 0 : before.withoutLeader + 1;
-                if (division.candidacy().hasMissedItsTurn()
-                        || before.withoutLeader % LOOKS_BEFORE_STANDING_AGAIN == LOOKS_BEFORE_STANDING_AGAIN - 1) {
-                    aid(division.candidacy()::standAgain);
+                if (division.elections().hasMissedItsTurn()
+                        || before.withoutLeader % CHECKS_BEFORE_UNBLOCKING == CHECKS_BEFORE_UNBLOCKING - 1) {
+                    runOnWorker(division.elections()::unblockCandidate);
                 }
             }
-            if (state.leader() || before.withoutLeader * LOOK_MILLIS >= patienceMillis) {
+            if (state.leader() || before.withoutLeader * CHECK_MILLIS >= silenceTimeoutMillis) {
                 division.members().forEach(member -> missed.put(member.id(), member.address()));
             }
         }
@@ -181,64 +185,68 @@ public final class RaftWatchdog implements AutoCloseable {
         seen.takes.keySet().removeAll(seen.copying);
         seen.closed.removeAll(seen.copying);
         withoutEntry.keySet().retainAll(seen.takes.keySet());
-        Set<Long> burdened = unanswered.look(seen.closed);
+        Set<Long> burdened = unanswered.check(seen.closed);
         seen.takes.forEach((member, taken) -> withoutEntry.compute(
-                member, (same, looksBefore) -> taken || looksBefore == null ? 0 : looksBefore + 1));
+                member, (same, checksBefore) -> taken || checksBefore == null ? 0 : checksBefore + 1));
         missed.forEach((member, address) -> {
-            boolean isSilent = seen.silentMillis.getOrDefault(member, Long.MAX_VALUE) >= patienceMillis;
+            boolean isSilent = seen.silentMillis.getOrDefault(member, Long.MAX_VALUE) >= silenceTimeoutMillis;
             if ((isSilent || takesNothing(member) || burdened.contains(member)) && connected.add(member)) {
                 connect(member, address, !isSilent);
             }
         });
     }
 
-    /** In looks, not by a clock: while this process stands still nothing is written either. */
-    private void lookAtDisk(RaftDivision division, WriteProgress writes) {
+    /** Counts checks instead of elapsed time, so that a pause of this process is not mistaken for a hung disk. */
+    private void checkDisk(RaftDivision division, WriteProgress writes) {
         long flushed = division.ratis().getRaftLog().getFlushIndex();
-        if (writes.look(flushed, division.machine().logEnd()) == diskPatienceMillis / LOOK_MILLIS) {
-            String how = "the disk hangs: entry " + (flushed + 1) + " was not written through in "
-                    + diskPatienceMillis / 1_000 + " s";
+        if (writes.check(flushed, division.machine().logEnd()) == diskTimeoutMillis / CHECK_MILLIS) {
+            String how = "the disk hangs: entry " + (flushed + 1) + " was not fsynced within "
+                    + diskTimeoutMillis / 1_000 + " s";
             division.machine().notifyLogFailed(new IOException(how), null);
         }
     }
 
     private boolean takesNothing(long member) {
         Long renewed = renewedNanos.get(member);
-        return withoutEntry.getOrDefault(member, 0) >= LOOKS_WITHOUT_ENTRY
+        return withoutEntry.getOrDefault(member, 0) >= CHECKS_WITHOUT_ENTRY
                 && (renewed == null || System.nanoTime() - renewed >= NEXT_TRY_NANOS);
     }
 
-    private static void lookAtLeader(RaftDivision division, DivisionState state, Looks before, Followers seen) {
+    private static void checkLeader(
+            RaftDivision division, DivisionState state, DivisionHistory before, Followers seen) {
         RaftLog log = division.ratis().getRaftLog();
         List<FollowerProgress> followers = division.followers();
         Map<Long, Long> matches = new HashMap<>();
-        Set<Long> receivers = before.receivers.look(log.getStartIndex(), followers);
+        Set<Long> receivers = before.receivers.check(log.getStartIndex(), followers);
         for (FollowerProgress follower : followers) {
             boolean getsSnapshot = receivers.contains(follower.id());
             seen.silentMillis.merge(follower.id(), getsSnapshot ? 0 : follower.silentMillis(), Math::min);
             matches.put(follower.id(), follower.matchIndex());
-            if (follower.silentMillis() >= LATELY_MILLIS) {
+            if (follower.silentMillis() >= PRESUMED_CLOSED_MILLIS) {
                 seen.closed.add(follower.id());
             }
             if (follower.id() == division.staged() || getsSnapshot) {
                 seen.copying.add(follower.id());
-            } else if (follower.silentMillis() < LATELY_MILLIS && follower.matchIndex() < log.getFlushIndex()) {
-                // Whoever sends much over a dead connection sends no heartbeats in that group either; the others tell
-                // that it lives.
+            } else if (follower.silentMillis() < PRESUMED_CLOSED_MILLIS
+                    && follower.matchIndex() < log.getFlushIndex()) {
+                // A leader that sends many entries over a dead connection sends no heartbeats in that group; the other
+                // groups show that the peer is alive.
                 boolean hasTaken = !Objects.equals(before.matches.get(follower.id()), follower.matchIndex());
                 seen.takes.merge(follower.id(), hasTaken, Boolean::logicalOr);
             }
         }
         before.matches = matches;
-        int without = before.commits.look(state, log.getFlushIndex(), followers);
-        if (without >= LOOKS_WITHOUT_COMMIT
-                && (division.staged() == 0 || without >= LOOKS_WITHOUT_COMMIT_WHILE_COPYING)) {
+        int without = before.commits.check(state, log.getFlushIndex(), followers);
+        if (without >= CHECKS_WITHOUT_COMMIT
+                && (division.staged() == 0 || without >= CHECKS_WITHOUT_COMMIT_WHILE_COPYING)) {
             LOG.warn("event=leader-cannot-commit group={} committed={}", division.group(), state.commitIndex());
             handOver(division, state, followers);
         }
     }
 
-    /** To one that has all: if it only stepped down it might be elected again. */
+    /**
+     * Prefers a transfer to the follower with the longest log, because a leader that only steps down may be re-elected.
+     */
     private static void handOver(RaftDivision division, DivisionState state, List<FollowerProgress> followers) {
         CompletableFuture<Void> unused = followers.stream()
                 .filter(follower -> state.voters().contains(follower.id()))
@@ -248,17 +256,17 @@ public final class RaftWatchdog implements AutoCloseable {
                 .exceptionallyCompose(failure -> division.stepDown(HAND_OVER_MILLIS));
     }
 
-    /** What may wait for others or for a disk. */
-    private void aid(Runnable work) {
+    /** Runs work that may block on the network or a disk on another thread. */
+    private void runOnWorker(Runnable work) {
         try {
-            aides.execute(work);
+            workers.execute(work);
         } catch (RejectedExecutionException e) {
             LOG.debug("event=watch-ends", e);
         }
     }
 
     private void connect(long member, String address, boolean isForEntries) {
-        aid(() -> {
+        runOnWorker(() -> {
             try {
                 if (isReachable(address)) {
                     LOG.warn("event=connection-renewed member={} address={}", RaftIds.text(member), address);
@@ -294,6 +302,6 @@ public final class RaftWatchdog implements AutoCloseable {
     @Override
     public void close() {
         timer.shutdownNow();
-        aides.shutdownNow();
+        workers.shutdownNow();
     }
 }

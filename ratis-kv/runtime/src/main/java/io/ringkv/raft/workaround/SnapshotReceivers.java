@@ -9,11 +9,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Says which followers of one leader are receiving a snapshot, and may be silent for long without a fault of their connection.
+ * Tracks which followers of one leader are receiving a snapshot, and so may be unresponsive for long on a healthy
+ * connection.
  *
- * <p>That one lacks entries that are purged does not show it: so does one that is cut off for long enough, and a new leader knows of
- * no entry that a silent follower has. Neither does a snapshot that is sent, as Ratis sends it into a dead connection too. The
- * follower must have answered since it lacks them.
+ * <p>Lacking purged entries is not sufficient evidence: a long partition has the same effect, and a new leader knows no
+ * match index for an unresponsive follower. Nor is a transfer in progress, because Ratis also sends into a dead
+ * connection. The follower must have replied since it began to lack the entries.
  *
  * <p>Not thread-safe.
  */
@@ -21,21 +22,21 @@ final class SnapshotReceivers {
     /** While a member makes the end of a snapshot durable it answers nothing, for up to 40 s (see {@link RatisSettings}). */
     static final long MOST_SILENT_MILLIS = 60_000;
 
-    private final long lookMillis;
+    private final long checkMillis;
     private Map<Long, Long> silentBefore = Map.of();
     private Set<Long> receivers = Set.of();
 
-    /** @param lookMillis time between two looks */
-    SnapshotReceivers(long lookMillis) {
-        this.lookMillis = lookMillis;
+    /** @param checkMillis time between two looks */
+    SnapshotReceivers(long checkMillis) {
+        this.checkMillis = checkMillis;
     }
 
     /**
-     * Takes in how things are, and returns who receives one.
+     * Records one periodic sample, and returns the followers that are receiving a snapshot.
      *
      * @param firstIndex of the leader's log
      */
-    Set<Long> look(long firstIndex, List<FollowerProgress> followers) {
+    Set<Long> check(long firstIndex, List<FollowerProgress> followers) {
         if (followers.isEmpty()) {
             // Also while they change (RaftDivision#followers), which says nothing about any of them.
             return Set.of();
@@ -45,7 +46,7 @@ final class SnapshotReceivers {
         for (FollowerProgress follower : followers) {
             long silentMillis = follower.silentMillis();
             silent.put(follower.id(), silentMillis);
-            boolean hasAnswered = silentMillis < Math.max(lookMillis, silentBefore.getOrDefault(follower.id(), 0L));
+            boolean hasAnswered = silentMillis < Math.max(checkMillis, silentBefore.getOrDefault(follower.id(), 0L));
             if (follower.matchIndex() + 1 < firstIndex
                     && silentMillis < MOST_SILENT_MILLIS
                     && (hasAnswered || receivers.contains(follower.id()))) {

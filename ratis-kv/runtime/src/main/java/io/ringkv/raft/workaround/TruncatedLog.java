@@ -5,9 +5,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Up to where what is on disk is the log, while its end is being cut off. Ratis cuts the log in memory at once and leaves the disk to
- * another thread; until that gets there, the flush index speaks of entries that are no longer in the log (Ratis: {@code
- * SegmentedRaftLogWorker.TruncateLog}).
+ * Tracks up to which index the log on disk is valid while a truncation is pending. Ratis truncates the log in memory at
+ * once and the files later, on another thread. Until then the flush index refers to entries that are no longer in the
+ * log (Ratis: {@code SegmentedRaftLogWorker.TruncateLog}).
  *
  * <p>Thread-safe.
  */
@@ -84,8 +84,8 @@ public final class TruncatedLog {
         }
     }
 
-    /** The thread that writes the log writes something through, after it has done all that it was told before. */
-    public synchronized void writesThrough() {
+    /** Called before each fsync of the log writer, which has by then completed all earlier tasks. */
+    public synchronized void onFlush() {
         if (done == begun) {
             becomeWhole();
         }

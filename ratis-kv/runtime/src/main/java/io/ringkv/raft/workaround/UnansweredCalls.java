@@ -6,29 +6,29 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Says when a connection has to be made anew because of calls that are never answered. While a member of one group is closed on a
- * server that lives, Ratis goes on calling it and keeps each call that gets no answer (RATIS-2426); they end with the connection, which
- * the other groups keep alive.
+ * Decides when to replace a connection on which unanswered calls accumulate. While one group's member is closed on a
+ * running server, Ratis keeps calling it and retains every unanswered call (RATIS-2426). The calls end only with the
+ * connection, which the other groups keep alive.
  *
  * <p>Not thread-safe.
  */
 final class UnansweredCalls {
-    /** Half an hour: some megabytes. A new connection costs all groups what is on its way. */
-    static final int LOOKS = 3_600;
+    /** Half an hour, in which a few megabytes accumulate. A reconnect drops the in-flight requests of all groups. */
+    static final int CHECKS = 3_600;
 
-    private final Map<Long, Integer> looks = new HashMap<>();
+    private final Map<Long, Integer> checks = new HashMap<>();
 
     /**
-     * Takes in how things are, twice a second.
+     * Records one sample; called twice a second.
      *
-     * @param silent servers on which a member of some group has been silent for long
-     * @return those whose connection is to be made anew
+     * @param silent servers on which the member of some group has long been unresponsive
+     * @return the servers to reconnect to
      */
-    Set<Long> look(Set<Long> silent) {
-        looks.keySet().retainAll(silent);
+    Set<Long> check(Set<Long> silent) {
+        checks.keySet().retainAll(silent);
         Set<Long> due = new HashSet<>();
         for (long server : silent) {
-            if (looks.merge(server, 1, Integer::sum) % LOOKS == 0) {
+            if (checks.merge(server, 1, Integer::sum) % CHECKS == 0) {
                 due.add(server);
             }
         }

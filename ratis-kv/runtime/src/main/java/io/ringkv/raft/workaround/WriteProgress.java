@@ -1,26 +1,26 @@
 package io.ringkv.raft.workaround;
 
 /**
- * Whether a log takes nothing although entries wait, looked at again and again: its disk hangs. Nothing else tells, as a write that
- * does not return is no error, and heartbeats go on without it.
+ * Detects a hung disk: a log whose flush index does not advance although entries are waiting. Nothing else reveals it,
+ * because a write that never returns raises no error and heartbeats continue.
  *
  * <p>Not thread-safe.
  */
 final class WriteProgress {
     private long flushed = -1;
-    private int looksWithout;
+    private int stalledChecks;
 
     /**
-     * Takes in how things are.
+     * Records one periodic sample.
      *
      * @param newFlushed index up to which the log is on disk
-     * @param end its last index, asked for after that; MAX_VALUE if it cannot be told
-     * @return how many times in a row nothing more was written through although something waited
+     * @param end the last index of the log, read after {@code newFlushed}; MAX_VALUE if unknown
+     * @return the number of consecutive samples in which entries were waiting and none was fsynced
      */
-    int look(long newFlushed, long end) {
+    int check(long newFlushed, long end) {
         boolean isWaiting = end > newFlushed && end != Long.MAX_VALUE;
-        looksWithout = isWaiting && newFlushed == flushed ? looksWithout + 1 : 0;
+        stalledChecks = isWaiting && newFlushed == flushed ? stalledChecks + 1 : 0;
         flushed = newFlushed;
-        return looksWithout;
+        return stalledChecks;
     }
 }

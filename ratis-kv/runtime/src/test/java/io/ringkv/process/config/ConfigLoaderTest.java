@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The right value wins, everybody can see why, and a slip is never silently ignored. */
+/** Tests precedence, the reported origin of each value, and that mistakes are never ignored silently. */
 class ConfigLoaderTest {
 
     private static final Setting<String> LISTEN =
@@ -33,7 +33,7 @@ class ConfigLoaderTest {
             "shard.queue-size", SettingTypes.integer(1, 100_000), 4096, "Operations that may wait for a shard.");
     private static final Setting<List<String>> MANAGERS =
             Setting.of("managers", SettingTypes.listOf(SettingTypes.text()), List.of(), "Known managers.");
-    private static final Setting<String> LABEL = Setting.of("label", SettingTypes.text(), "", "Name for people.");
+    private static final Setting<String> LABEL = Setting.of("label", SettingTypes.text(), "", "Human-readable name.");
 
     private static final Settings SETTINGS = Settings.of(LISTEN, TIMEOUT, QUEUE, MANAGERS, LABEL);
 
@@ -165,7 +165,7 @@ class ConfigLoaderTest {
                         .flags(Map.of("shard.queue-size", "0"))
                         .load(),
                 ErrorCode.INVALID_CONFIG_VALUE,
-                "shard.queue-size cannot be \"0\" (from flag --shard-queue-size). the least is 1.");
+                "shard.queue-size cannot be \"0\" (from flag --shard-queue-size). the minimum is 1.");
         refused(
                 () -> new ConfigLoader(SETTINGS)
                         .file(yaml("shard.queue-size:\n"))

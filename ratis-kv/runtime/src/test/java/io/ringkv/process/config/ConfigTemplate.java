@@ -3,8 +3,8 @@ package io.ringkv.process.config;
 import java.util.regex.Pattern;
 
 /**
- * Writes the file that documents all settings of a process: each with its meaning, bounds and default, commented out, so
- * that a copy keeps following the defaults of later releases except where somebody decided otherwise.
+ * Generates the files in {@code conf/}, which list each setting with its meaning, bounds and default. All values are
+ * commented out, so that a copy follows the defaults of later releases except where the operator has changed it.
  */
 public final class ConfigTemplate {
 
@@ -24,8 +24,8 @@ public final class ConfigTemplate {
         text.append("#\n");
         comment(
                 text,
-                "Remove the # in front of a setting to change it. A flag wins over the environment, the environment over"
-                        + " this file. Keys may also be nested. An unknown key is an error.");
+                "Remove the # in front of a setting to change it. A flag overrides the environment, and the"
+                        + " environment overrides this file. Keys may also be nested. An unknown key is an error.");
         String group = "";
         for (Setting<?> setting : settings.all()) {
             String itsGroup = groupOf(setting.key());

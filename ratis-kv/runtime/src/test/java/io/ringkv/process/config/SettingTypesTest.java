@@ -42,18 +42,20 @@ class SettingTypesTest {
 
     static Stream<Refusal> refusals() {
         return Stream.of(
-                new Refusal(SettingTypes.integer(1, 5), "0", "the least is 1"),
-                new Refusal(SettingTypes.integer(1, 5), "6", "the most is 5"),
-                new Refusal(SettingTypes.integer(1, 5), "99999999999", "the most is 5"),
+                new Refusal(SettingTypes.integer(1, 5), "0", "the minimum is 1"),
+                new Refusal(SettingTypes.integer(1, 5), "6", "the maximum is 5"),
+                new Refusal(SettingTypes.integer(1, 5), "99999999999", "the maximum is 5"),
                 new Refusal(SettingTypes.integer(1, 5), "", "not a whole number"),
                 new Refusal(SettingTypes.integer(1, 5), "-", "not a whole number"),
                 new Refusal(SettingTypes.integer(1, 5), "+1", "not a whole number"),
                 new Refusal(SettingTypes.integer(1, 5), "1.0", "not a whole number"),
                 new Refusal(SettingTypes.number(1, 5), "99999999999999999999", "not a whole number"),
                 new Refusal(
-                        SettingTypes.duration(Duration.ofMillis(10), Duration.ofMinutes(1)), "2m", "the most is 1m"),
+                        SettingTypes.duration(Duration.ofMillis(10), Duration.ofMinutes(1)), "2m", "the maximum is 1m"),
                 new Refusal(
-                        SettingTypes.size(ByteSize.ofKibibytes(1), ByteSize.ofMebibytes(1)), "1B", "the least is 1KiB"),
+                        SettingTypes.size(ByteSize.ofKibibytes(1), ByteSize.ofMebibytes(1)),
+                        "1B",
+                        "the minimum is 1KiB"),
                 new Refusal(SettingTypes.path(), "", "empty"),
                 new Refusal(SettingTypes.path(), "a\0b", "not a path"),
                 new Refusal(SettingTypes.listOf(SettingTypes.integer(0, 9)), "1,,2", "not a whole number"));
@@ -83,7 +85,6 @@ class SettingTypesTest {
         assertThat(SettingTypes.duration(Duration.ofMillis(10), Duration.ofMinutes(1))
                         .expected())
                 .isEqualTo("a duration such as 300ms or 5s, 10ms to 1m");
-        assertThat(SettingTypes.listOf(SettingTypes.path()).expected())
-                .isEqualTo("a list, separated by commas, of: a path");
+        assertThat(SettingTypes.listOf(SettingTypes.path()).expected()).isEqualTo("a comma-separated list of: a path");
     }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsTest {
 
-    private static final Setting<String> LABEL = Setting.of("label", SettingTypes.text(), "", "Name for people.");
+    private static final Setting<String> LABEL = Setting.of("label", SettingTypes.text(), "", "Human-readable name.");
     private static final Setting<Duration> TIMEOUT = Setting.of(
                     "raft.election-timeout",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofMinutes(1)),
@@ -34,12 +34,12 @@ class SettingsTest {
                 .isEqualTo("""
                         # KV server: all settings with their defaults.
                         #
-                        # Remove the # in front of a setting to change it. A flag wins over the environment, the environment
-                        # over this file. Keys may also be nested. An unknown key is an error.
+                        # Remove the # in front of a setting to change it. A flag overrides the environment, and the
+                        # environment overrides this file. Keys may also be nested. An unknown key is an error.
 
                         # ---- general ----
 
-                        # Name for people.
+                        # Human-readable name.
                         # Value: text
                         # Environment: RINGKV_LABEL
                         #label: ""
@@ -63,7 +63,7 @@ class SettingsTest {
                         """);
     }
 
-    /** The fear: the documented defaults are not what the file would say with the # removed. */
+    /** Guards against this failure: the documented defaults are not what the file would say with the # removed. */
     @Test
     void rendersAFileThatReadsAsTheDefaults(@TempDir Path directory) throws IOException {
         Setting<List<String>> addresses = Setting.of(
@@ -126,7 +126,7 @@ class SettingsTest {
     @Test
     void refusesDefaultsThatCouldNotBeConfigured() {
         assertThatThrownBy(() -> Setting.of("a", SettingTypes.integer(1, 5), 6, "Too many."))
-                .hasMessageContaining("the most is 5");
+                .hasMessageContaining("the maximum is 5");
         assertThatThrownBy(() -> Setting.of("a", SettingTypes.listOf(SettingTypes.text()), List.of(""), "Odd."))
                 .hasMessageContaining("changes when it is formatted and parsed");
         assertThatThrownBy(() -> Setting.of("a", SettingTypes.text(), "", " ")).hasMessageContaining("meaning of a");

@@ -196,7 +196,7 @@ final class ClusterServiceBaseTest {
             return update;
         }
 
-        /** The next update that is more than a sign of life. */
+        /** The next update that is more than a heartbeat. */
         ShardMapUpdate nextNews() throws InterruptedException {
             ShardMapUpdate update = next();
             while (update.getContentCase() == ShardMapUpdate.ContentCase.CONTENT_NOT_SET

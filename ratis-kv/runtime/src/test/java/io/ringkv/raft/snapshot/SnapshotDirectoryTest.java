@@ -141,7 +141,7 @@ class SnapshotDirectoryTest {
     }
 
     @Test
-    void doesNotLookAtASnapshotThatWasSetAside() throws IOException {
+    void ignoresAQuarantinedSnapshot() throws IOException {
         write("sm/snapshot.1_100", "good");
         write("sm/snapshot.1_200", "bad");
         snapshots.setAside(snapshots.newestFirst().get(0));

@@ -45,9 +45,9 @@ class SnapshotPressureTest {
         assertThat(open.isTooLong(1)).isTrue();
     }
 
-    /** The fear: all are too long together, and none is asked; then the heap fills up. */
+    /** Guards against this failure: all are too long together, and none is asked; then the heap fills up. */
     @Test
-    void keepsTheSumNearTheLimitWhoeverWrites() {
+    void keepsTheSumNearTheLimitUnderSkewedWrites() {
         long seed = System.nanoTime();
         SplittableRandom random = new SplittableRandom(seed);
         SnapshotPressure pressure = new SnapshotPressure(10_000);

@@ -23,7 +23,7 @@ class SnapshotProgressTest {
     private int written;
     private boolean isSending;
 
-    /** The fear: a disk that was full for a moment costs a sound replica. */
+    /** Guards against this failure: a disk that was full for a moment costs a sound replica. */
     @Test
     void isWrittenLaterWhenItCouldNotGetItsPlace() throws Exception {
         SnapshotDirectory directory = SnapshotDirectory.of(group);
@@ -33,18 +33,18 @@ class SnapshotProgressTest {
         progress.applied(7, 100);
         Path inTheWay = Files.createFile(group.resolve("sm"));
 
-        look(progress);
+        poll(progress);
         assertThat(written).isEqualTo(1);
         assertThat(directory.latest()).isNull();
         assertThat(group.resolve("new-1")).as("takes no room").doesNotExist();
 
-        look(progress);
+        poll(progress);
         assertThat(written).as("not with every entry").isEqualTo(1);
         assertThat(progress.isAwaited(true)).as("nobody waits for it").isFalse();
 
         Files.delete(inTheWay);
-        clock.addAndGet(SnapshotProgress.AGAIN_MILLIS * MILLI);
-        look(progress);
+        clock.addAndGet(SnapshotProgress.RETRY_MILLIS * MILLI);
+        poll(progress);
         assertThat(Objects.requireNonNull(directory.latest()).position()).isEqualTo(new LogPosition(1, 7));
         assertThat(progress.purgeableIndex()).isEqualTo(-1);
     }
@@ -59,11 +59,11 @@ class SnapshotProgressTest {
         SnapshotPressure.Share other = pressure.join();
 
         other.set(92);
-        look(progress);
+        poll(progress);
         assertThat(written).isZero();
 
         progress.applied(99, 1);
-        look(progress);
+        poll(progress);
         assertThat(written).isEqualTo(1);
 
         other.set(101);
@@ -74,18 +74,21 @@ class SnapshotProgressTest {
         assertThat(other.isTooLong(1)).isFalse();
     }
 
-    /** The fear: the copy of a large replica begins anew again and again, as the log that is to follow it is gone when it is done. */
+    /**
+     * Guards against the copy of a large replica restarting repeatedly because the log after its snapshot was purged
+     * meanwhile.
+     */
     @Test
     void leavesMoreRoomWhileASnapshotIsSent() throws Exception {
         SnapshotProgress progress = underPressureAt(-1);
         isSending = true;
 
         progress.applied(199, 1);
-        look(progress);
+        poll(progress);
         assertThat(written).isZero();
 
         progress.applied(200, 1);
-        look(progress);
+        poll(progress);
         assertThat(written).isEqualTo(1);
     }
 
@@ -98,35 +101,38 @@ class SnapshotProgressTest {
         clock.addAndGet(10_000 * MILLI);
 
         isSending = true;
-        look(progress);
+        poll(progress);
         assertThat(written).isZero();
 
         isSending = false;
-        look(progress);
+        poll(progress);
         assertThat(written).isEqualTo(1);
     }
 
-    /** The fear: the disk has no room for a snapshot, and the log fills the memory instead; or a replica rests that need not. */
+    /**
+     * Guards against a log that fills the heap when the disk has no room for a snapshot, and against suspending a
+     * replica needlessly.
+     */
     @Test
-    void saysWhenItsLogFillsTheMemoryForWantOfASnapshot() throws Exception {
+    void reportsALogThatFillsTheHeapBecauseSnapshotsFail() throws Exception {
         SnapshotProgress progress = underPressureAt(1_000);
         assertThat(progress.fillsMemory()).as("before one was tried").isFalse();
 
-        progress.look("group", false, false, () -> null);
+        progress.poll("group", false, false, () -> null);
         assertThat(progress.fillsMemory()).as("while it waits for its turn").isFalse();
 
         fail(progress);
         assertThat(progress.fillsMemory()).as("at the first failure").isFalse();
 
         clock.addAndGet(SnapshotProgress.HOPELESS_MILLIS * MILLI);
-        progress.look("group", false, false, () -> null);
+        progress.poll("group", false, false, () -> null);
         assertThat(progress.fillsMemory()).as("while the next one is written").isFalse();
 
         fail(progress);
         assertThat(progress.fillsMemory()).isTrue();
 
-        clock.addAndGet(SnapshotProgress.AGAIN_MILLIS * MILLI);
-        look(progress);
+        clock.addAndGet(SnapshotProgress.RETRY_MILLIS * MILLI);
+        poll(progress);
         assertThat(progress.fillsMemory()).isFalse();
     }
 
@@ -142,13 +148,13 @@ class SnapshotProgressTest {
     }
 
     private static void fail(SnapshotProgress progress) throws Exception {
-        progress.look("group", false, false, () -> {
+        progress.poll("group", false, false, () -> {
             throw new IOException("no room");
         });
     }
 
-    private void look(SnapshotProgress progress) throws Exception {
-        progress.look("group", false, isSending, () -> {
+    private void poll(SnapshotProgress progress) throws Exception {
+        progress.poll("group", false, isSending, () -> {
             written++;
             return write(group.resolve("new-" + written));
         });

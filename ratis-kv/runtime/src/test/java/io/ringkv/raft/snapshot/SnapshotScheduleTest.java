@@ -30,7 +30,7 @@ class SnapshotScheduleTest {
         assertThat(schedule.due(entries, bytes, age, lastSnapshotBytes, false)).isEqualTo(due);
     }
 
-    /** The fear: all replicas write at the same time, and nobody applies. */
+    /** Guards against all replicas writing a snapshot at the same time, so that none applies entries. */
     @ParameterizedTest
     @CsvSource({
         "1249, 12499, 74999, 0, false",
@@ -59,7 +59,10 @@ class SnapshotScheduleTest {
         assertThat(schedule.dueForCopy(entries, bytes, lastSnapshotBytes)).isEqualTo(due);
     }
 
-    /** The fears: a few kilobytes of state are made from 100 000 entries after each crash; or a large one is written all the time. */
+    /**
+     * Guards against these failures: a few kilobytes of state are made from 100 000 entries after each crash; or a
+     * large one is written all the time.
+     */
     @ParameterizedTest
     @CsvSource({
         "100000, 3125, 5000, 10000, 5000, false, true",

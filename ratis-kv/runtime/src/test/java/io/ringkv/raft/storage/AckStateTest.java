@@ -23,27 +23,27 @@ class AckStateTest {
 
     @Test
     void noticesTermsAndVotesThatWouldAllowASecondVote() {
-        assertThat(VOTED.areKeptBy(meta(7, 3), SELF)).isTrue();
-        assertThat(VOTED.areKeptBy(meta(7, 2), SELF)).isFalse();
-        assertThat(VOTED.areKeptBy(meta(7, 0), SELF)).isFalse();
-        assertThat(VOTED.areKeptBy(meta(6, 3), SELF)).isFalse();
+        assertThat(VOTED.isConsistentWith(meta(7, 3), SELF)).isTrue();
+        assertThat(VOTED.isConsistentWith(meta(7, 2), SELF)).isFalse();
+        assertThat(VOTED.isConsistentWith(meta(7, 0), SELF)).isFalse();
+        assertThat(VOTED.isConsistentWith(meta(6, 3), SELF)).isFalse();
     }
 
     @Test
-    void contentsItselfWithWhatDoesNoHarm() {
+    void acceptsHarmlessDifferences() {
         // Killed between writing a new term and saying so; or damaged, to a term in which no vote was given.
-        assertThat(VOTED.areKeptBy(meta(8, 0), SELF)).isTrue();
+        assertThat(VOTED.isConsistentWith(meta(8, 0), SELF)).isTrue();
         // A candidate's vote for itself, which it tells nobody.
-        assertThat(VOTED.areKeptBy(meta(8, 1), SELF)).isTrue();
-        assertThat(VOTED.inTerm(8).areKeptBy(meta(8, 1), SELF)).isTrue();
-        assertThat(AckState.NONE.areKeptBy(meta(0, 0), SELF)).isTrue();
+        assertThat(VOTED.isConsistentWith(meta(8, 1), SELF)).isTrue();
+        assertThat(VOTED.inTerm(8).isConsistentWith(meta(8, 1), SELF)).isTrue();
+        assertThat(AckState.NONE.isConsistentWith(meta(0, 0), SELF)).isTrue();
     }
 
     @Test
     void noticesThatAVoteForItselfHasBecomeAnother() {
         // It may have led in that term, and could now elect a second leader of it.
-        assertThat(VOTED.areKeptBy(meta(8, 2), SELF)).isFalse();
-        assertThat(VOTED.inTerm(8).areKeptBy(meta(8, 2), SELF)).isFalse();
+        assertThat(VOTED.isConsistentWith(meta(8, 2), SELF)).isFalse();
+        assertThat(VOTED.inTerm(8).isConsistentWith(meta(8, 2), SELF)).isFalse();
     }
 
     @Test
@@ -88,7 +88,7 @@ class AckStateTest {
             file.votes(5, 1);
             assertThat(AckStateFile.read(group))
                     .isEqualTo(new AckState(5, 1, new LogPosition(4, 10), 9))
-                    .isEqualTo(file.promises());
+                    .isEqualTo(file.ackState());
         }
         AckStateFile.open(group, meta(6, 0)).close();
         assertThat(AckStateFile.read(group)).isEqualTo(new AckState(6, 0, new LogPosition(4, 10), 9));
@@ -106,7 +106,7 @@ class AckStateTest {
                 for (int k = 0; k < 1_000; k++) {
                     file.acknowledges(1, i * 1_000L + k, 0);
                 }
-                assertThat(AckStateFile.read(group)).isEqualTo(file.promises());
+                assertThat(AckStateFile.read(group)).isEqualTo(file.ackState());
             }
         }
     }

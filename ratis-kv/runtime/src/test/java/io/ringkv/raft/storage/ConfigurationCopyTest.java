@@ -51,20 +51,20 @@ class ConfigurationCopyTest {
     void putsAMissingAndEveryDamagedFileRight() throws IOException {
         byte[] good = entry(3, 70, voters(1, 2, 3));
         copy.note(new LogPosition(3, 70), voters(1, 2, 3));
-        copy.mend();
+        copy.repair();
         assertThat(original).hasBinaryContent(good);
         for (int bit = 0; bit < good.length * Byte.SIZE; bit++) {
             byte[] changed = good.clone();
             changed[bit / Byte.SIZE] ^= (byte) (1 << (bit % Byte.SIZE));
             Files.write(original, changed);
-            copy.mend();
+            copy.repair();
             assertThat(original).as("bit %d", bit).hasBinaryContent(good);
         }
     }
 
-    /** The fear: whoever asks for the voters before the group is opened fails, so that it never comes to the mending. */
+    /** Guards against a failed read of the voters before the group is opened, which would prevent the repair. */
     @Test
-    void tellsTheVotersBeforeACutFileIsMended() throws IOException {
+    void readsTheVotersBeforeATruncatedFileIsRepaired() throws IOException {
         byte[] good = entry(3, 70, voters(1, 2, 3));
         copy.note(new LogPosition(3, 70), voters(1, 2, 3));
 
@@ -81,23 +81,26 @@ class ConfigurationCopyTest {
         copy.note(new LogPosition(3, 70), voters(1, 2, 3));
         byte[] newer = entry(3, 90, voters(1, 2));
         Files.write(original, newer);
-        copy.mend();
+        copy.repair();
         assertThat(original).hasBinaryContent(newer);
 
         // Applied once more, after a restart from an older snapshot.
         copy.note(new LogPosition(3, 90), voters(1, 2));
         copy.note(new LogPosition(3, 70), voters(1, 2, 3));
         Files.delete(original);
-        copy.mend();
+        copy.repair();
         assertThat(original).hasBinaryContent(newer);
     }
 
-    /** The fear: voters that were never agreed on return with a repair, and Ratis refuses to open the group. */
+    /**
+     * Guards against this failure: voters that were never agreed on return with a repair, and Ratis refuses to open the
+     * group.
+     */
     @Test
     void forgetsWhatCameWithASnapshotOnceOthersAreApplied() throws IOException {
         copy.note(new LogPosition(0, 90), voters(1, 2, 3, 4));
         copy.note(new LogPosition(4, 88), voters(1, 2, 3));
-        copy.mend();
+        copy.repair();
         assertThat(original).hasBinaryContent(entry(4, 88, voters(1, 2, 3)));
     }
 
@@ -110,13 +113,13 @@ class ConfigurationCopyTest {
         Files.write(file, bytes);
         byte[] present = entry(3, 70, voters(1, 2));
         Files.write(original, present);
-        copy.mend();
+        copy.repair();
         assertThat(original).hasBinaryContent(present);
 
-        // And writes it anew with the next application.
+        // And rewrites it with the next application.
         copy.note(new LogPosition(3, 70), voters(1, 2));
         Files.delete(original);
-        copy.mend();
+        copy.repair();
         assertThat(original).hasBinaryContent(present);
     }
 }

@@ -97,7 +97,10 @@ class GroupDirectoryIT {
         assertThatThrownBy(directory::last).isInstanceOf(IOException.class);
     }
 
-    /** The fear: power fails during a write of several pages, some reach the disk, and all replicas of a shard are taken for damaged. */
+    /**
+     * Guards against this failure: power fails during a write of several pages, some reach the disk, and all replicas
+     * of a shard are taken for damaged.
+     */
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void cutsOffAWriteOfWhichAPageIsMissing(int missing) throws IOException {
@@ -136,9 +139,12 @@ class GroupDirectoryIT {
         assertThat(ListMachine.of(nodes.division(1, group)).values()).containsExactly("a", "c");
     }
 
-    /** The fear: disks are full during an election, and all replicas of the shard are lost when they start again. */
+    /**
+     * Guards against this failure: disks are full during an election, and all replicas of the shard are lost when they
+     * start again.
+     */
     @Test
-    void makesTermAndVoteAnewWhereAFullDiskHasEmptiedTheirFile() throws IOException {
+    void restoresTermAndVoteAfterAFullDiskEmptiedTheirFile() throws IOException {
         nodes.start(1);
         nodes.create(group, 1);
         nodes.write(group, "a");
@@ -163,7 +169,7 @@ class GroupDirectoryIT {
                 .isFalse();
     }
 
-    /** The fear: a crash at the end of receiving a snapshot leaves a log that nothing can follow. */
+    /** Guards against this failure: a crash at the end of receiving a snapshot leaves a log that nothing can follow. */
     @Test
     void removesALogThatEndsBeforeASnapshot() throws IOException {
         nodes.start(1);
@@ -223,7 +229,10 @@ class GroupDirectoryIT {
         assertThat(leader.state().voters()).containsExactlyInAnyOrder(1L, 2L, 3L);
     }
 
-    /** The fear: a group whose only member ended between the first file of its log and the first entry never has a leader. */
+    /**
+     * Guards against this failure: a group whose only member ended between the first file of its log and the first
+     * entry never has a leader.
+     */
     @Test
     void remembersItsVotersWhenItStoppedWithinTheFirstEntry() throws IOException {
         nodes.start(1);

@@ -70,7 +70,7 @@ class GroupFilesFuzzIT {
         CONFIGURATION {
             @Override
             void run(GroupDirectory group) throws IOException {
-                group.configurationCopy().mend();
+                group.configurationCopy().repair();
                 LogPosition unused = group.newestConfiguration();
             }
         },

@@ -16,7 +16,7 @@ class LostTailTest {
     @TempDir
     private Path storage;
 
-    /** The fear: the term is raised first, and what was acknowledged seems to have been removed by a later leader. */
+    /** If the term were raised first, lost entries would appear to have been removed by a later leader. */
     @Test
     void showsOnlyBeforeTheTermIsRaised() throws Exception {
         GroupDirectory log = GroupDirectory.of(storage, new GroupId(new UUID(1, 1)));
@@ -33,8 +33,8 @@ class LostTailTest {
     }
 
     private static void acknowledge(GroupDirectory log, long index) throws Exception {
-        try (AckStateFile promises = Objects.requireNonNull(log.keepPromises())) {
-            promises.acknowledges(1, index, 3);
+        try (AckStateFile ackState = Objects.requireNonNull(log.openAckStateFile())) {
+            ackState.acknowledges(1, index, 3);
         }
     }
 }

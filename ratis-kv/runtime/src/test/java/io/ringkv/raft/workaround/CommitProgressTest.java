@@ -20,13 +20,13 @@ class CommitProgressTest {
     @Test
     void countsWhileTheOthersHaveMoreThanIsCommitted() {
         flushed = 10;
-        assertThat(look(10, 12, 12)).as("committed for the first time").isZero();
-        assertThat(look(10, 12, 12)).isEqualTo(1);
-        assertThat(look(10, 13, 12)).isEqualTo(2);
-        assertThat(look(11, 13, 13)).as("it goes on").isZero();
-        assertThat(look(11, 13, 13)).isEqualTo(1);
-        assertThat(look(13, 13, 13)).isZero();
-        assertThat(look(13, 13, 13)).as("nothing is to be done").isZero();
+        assertThat(check(10, 12, 12)).as("committed for the first time").isZero();
+        assertThat(check(10, 12, 12)).isEqualTo(1);
+        assertThat(check(10, 13, 12)).isEqualTo(2);
+        assertThat(check(11, 13, 13)).as("it goes on").isZero();
+        assertThat(check(11, 13, 13)).isEqualTo(1);
+        assertThat(check(13, 13, 13)).isZero();
+        assertThat(check(13, 13, 13)).as("nothing is to be done").isZero();
     }
 
     /** Its disk hangs: to give up the lead makes sense only if the others are a majority without it. */
@@ -58,34 +58,34 @@ class CommitProgressTest {
     void waitsForANewLeaderWhileAFollowerCatchesUp() {
         isReady = false;
         flushed = 100;
-        assertThat(look(10, 0, 20)).isZero();
-        assertThat(look(10, 0, 30)).isZero();
-        assertThat(look(10, 0, 40)).isZero();
-        assertThat(look(10, 0, 40)).isEqualTo(1);
+        assertThat(check(10, 0, 20)).isZero();
+        assertThat(check(10, 0, 30)).isZero();
+        assertThat(check(10, 0, 40)).isZero();
+        assertThat(check(10, 0, 40)).isEqualTo(1);
     }
 
-    /** A majority of both sets would be needed, and the change has a time limit of its own. */
+    /** A majority of both sets would be needed, and the change has a timeout of its own. */
     @Test
     void waitsForAChangeOfVoters() {
         DivisionState state = new DivisionState(
                 true, "RUNNING", "LEADER", 3, true, true, true, 10, Set.of(1L, 2L, 3L), Set.of(1L, 2L), 11, 1);
 
-        assertThat(progress.look(state, 12, followers(12, 12))).isZero();
-        assertThat(progress.look(state, 12, followers(12, 12))).isZero();
+        assertThat(progress.check(state, 12, followers(12, 12))).isZero();
+        assertThat(progress.check(state, 12, followers(12, 12))).isZero();
     }
 
     private int secondLook(long committed, long... matches) {
-        look(committed, matches);
-        int counted = look(committed, matches);
-        look(committed + 100, matches);
+        check(committed, matches);
+        int counted = check(committed, matches);
+        check(committed + 100, matches);
         return counted;
     }
 
-    private int look(long committed, long... matches) {
+    private int check(long committed, long... matches) {
         Set<Long> voters = LongStream.rangeClosed(1, matches.length + 1).boxed().collect(Collectors.toSet());
         DivisionState state =
                 new DivisionState(true, "RUNNING", "LEADER", 3, true, isReady, true, committed, voters, Set.of(), 1, 1);
-        return progress.look(state, flushed, followers(matches));
+        return progress.check(state, flushed, followers(matches));
     }
 
     private static List<FollowerProgress> followers(long... matches) {

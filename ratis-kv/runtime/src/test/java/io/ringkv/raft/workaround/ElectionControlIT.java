@@ -30,8 +30,8 @@ class ElectionControlIT {
     private final RaftNodes nodes = new RaftNodes();
 
     /**
-     * The fears: a member that has a long log to apply is elected, and the group waits for it; or it is kept from that, and never
-     * stands although nobody else can lead.
+     * A member with a long log to replay must not be elected while the group would have to wait for it, and must
+     * campaign afterwards if no other member can lead.
      */
     @Test
     void standsOnlyWhenItHasReplayedItsLog() throws IOException {
@@ -49,14 +49,14 @@ class ElectionControlIT {
             nodes.write(group, "last");
             long committed = nodes.division(first, group).state().commitIndex();
             await("a member that has all", () -> member.state().commitIndex() >= committed);
-            await("a member that knows of its replay", () -> !member.candidacy().mayStand());
+            await("a member that knows of its replay", () -> !member.elections().mayStand());
             long term = member.state().term();
 
             get(nodes.node(first).close(group, false));
 
             await("its turn to pass", () -> {
                 assertThat(member.state().term()).as("term while it replays").isEqualTo(term);
-                return member.candidacy().hasMissedItsTurn();
+                return member.elections().hasMissedItsTurn();
             });
         } finally {
             replay.countDown();
@@ -66,7 +66,10 @@ class ElectionControlIT {
         assertThat(nodes.valuesOn(replaying, group)).endsWith("last");
     }
 
-    /** The fear: the best successor does not stand, and the others have to notice by themselves that the leader has left. */
+    /**
+     * If the best successor may not campaign, the handover must try the next one instead of leaving the group to time
+     * out.
+     */
     @Test
     void leavesAHandoverToTheNextWhenItMayNotStand() throws IOException {
         nodes.tuning = settings -> settings.withElectionTimeoutMillis(1_500, 2_000);
@@ -83,22 +86,22 @@ class ElectionControlIT {
         await("the next to lead", () -> nodes.idOf(nodes.awaitLeader(group)) == next);
     }
 
-    /** The fear: what lets a voter stand again that was not told of its vote lets one stand whose replica has failed. */
+    /** Resuming the elections of an uninformed voter must not resume those of a failed replica. */
     @Test
     void neverLeadsAfterItWasKeptFromItAlsoWhenItHearsOfALeaderAgain() throws IOException {
         nodes.startThree(group);
         RaftDivision leader = nodes.awaitLeader(group);
         long other = nodes.idOf(leader) % 3 + 1;
         get(nodes.division(other, group).neverStandAgain());
-        nodes.division(other, group).candidacy().isTold();
+        nodes.division(other, group).elections().onLeaderContact();
 
         assertThatThrownBy(() -> get(leader.transferLeadership(other, 1_000))).isInstanceOf(CompletionException.class);
         assertThat(nodes.idOf(nodes.awaitLeader(group))).isNotEqualTo(other);
     }
 
-    /** The fear: a replica fails while it is let in, when Ratis does not take that it shall not stand, and leads later. */
+    /** Ratis rejects the pause for a replica that fails while it is being added. The replica must still never lead. */
     @Test
-    void keepsAMemberFromLeadingThatWasStillBeingLetIn() throws IOException {
+    void keepsAMemberFromLeadingThatFailedWhileBeingAdded() throws IOException {
         nodes.startThree(group);
         nodes.start(4);
         RaftDivision leader = nodes.awaitLeader(group);

@@ -18,7 +18,10 @@ class LeaderStartCheckTest {
     @TempDir
     private Path directory;
 
-    /** The fear: an election that was held up ends in a term that another member has won, and both lead in it. */
+    /**
+     * Guards against this failure: an election that was held up ends in a term that another member has won, and both
+     * lead in it.
+     */
     @Test
     void leadsOnlyInATermInWhichItVotedForItself() throws Exception {
         File root = directory.toFile();

@@ -28,7 +28,7 @@ class LogCacheIT {
     @RegisterExtension
     private final RaftNodes nodes = new RaftNodes();
 
-    /** The fear: a log of gigabytes is read into the heap at each start, which ends the process. */
+    /** Guards against this failure: a log of gigabytes is read into the heap at each start, which ends the process. */
     @Test
     void aMemberThatReadsItsLogAgainDoesNotKeepIt() throws IOException {
         nodes.schedule = new SnapshotSchedule(1 << 30, 1 << 30, 3_600_000);
@@ -71,7 +71,9 @@ class LogCacheIT {
         }
     }
 
-    /** The fear: a damaged log is tried again and again, and each time leaves a thread and a buffer. */
+    /**
+     * Guards against this failure: a damaged log is tried again and again, and each time leaves a thread and a buffer.
+     */
     @Test
     void aLogThatCannotBeOpenedLeavesNoThread() throws IOException {
         nodes.tuning = settings -> settings.withSegmentBytes(1 << 20);

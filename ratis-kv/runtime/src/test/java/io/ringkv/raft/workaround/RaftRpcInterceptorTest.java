@@ -29,7 +29,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RaftRpcInterceptorTest {
-    /** The fear: a part of a snapshot comes late, and the follower goes by the voters that its former leader knew. */
+    /**
+     * Guards against this failure: a part of a snapshot comes late, and the follower goes by the voters that its former
+     * leader knew.
+     */
     @Test
     void takesNoVotersFromAFormerLeader() {
         InstallSnapshotRequestProto request = InstallSnapshotRequestProto.newBuilder()
@@ -44,7 +47,7 @@ class RaftRpcInterceptorTest {
         assertThat(late.getLeaderTerm()).isEqualTo(4);
     }
 
-    /** The fears: nobody can be elected since a first voter was late; and one votes that has lost its entries. */
+    /** The vote of a late initial voter must count, but not that of a voter that has lost its entries. */
     @Test
     void letsTheVoteCountOfOneThatNeverHadAnEntry() {
         RequestVoteReplyProto empty = reply(0, -1);
@@ -61,10 +64,13 @@ class RaftRpcInterceptorTest {
                 .isSameAs(empty);
     }
 
-    /** The fear: hundreds of requests wait in Ratis while a server starts, and each becomes an error in its log. */
+    /**
+     * Guards against this failure: hundreds of requests wait in Ratis while a server starts, and each becomes an error
+     * in its log.
+     */
     @Test
-    void letsNoLeaderInBeforeTheGroupIsOpen(@TempDir Path directory) throws IOException {
-        RaftRpcInterceptor keeper = new RaftRpcInterceptor(RaftIds.peer(1));
+    void rejectsAppendsUntilTheGroupIsOpen(@TempDir Path directory) throws IOException {
+        RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(1));
         RaftGroupId group = RaftGroupId.randomId();
         Opening member = new Opening();
         AppendEntriesRequestProto heartbeat = AppendEntriesRequestProto.newBuilder()
@@ -73,34 +79,34 @@ class RaftRpcInterceptorTest {
                         .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
                 .build();
 
-        Appends early = new Appends(keeper);
+        Appends early = new Appends(interceptor);
         // Of a group that it does not know Ratis drops a heartbeat, and keeps the stream.
         early.listener.onMessage(heartbeat);
-        keeper.keep(group, AckStateFile.open(directory, new RaftMeta(1, RaftMeta.NOBODY)), member, false);
+        interceptor.track(group, AckStateFile.open(directory, new RaftMeta(1, RaftMeta.NOBODY)), member, false);
         early.listener.onMessage(heartbeat);
         member.isOpen = true;
         early.listener.onMessage(heartbeat);
-        Appends later = new Appends(keeper);
+        Appends later = new Appends(interceptor);
         later.listener.onMessage(heartbeat);
         member.isOpen = false;
         later.listener.onMessage(heartbeat);
 
-        assertThat(early.happened).containsExactly("let in", "ended UNAVAILABLE");
-        assertThat(later.happened).containsExactly("let in", "let in");
-        keeper.releaseAll();
+        assertThat(early.happened).containsExactly("admitted", "ended UNAVAILABLE");
+        assertThat(later.happened).containsExactly("admitted", "admitted");
+        interceptor.releaseAll();
     }
 
-    /** A stream from a leader, and Ratis behind the keeper. */
+    /** A stream from a leader, with Ratis behind the interceptor. */
     private static final class Appends extends ServerCall<AppendEntriesRequestProto, AppendEntriesReplyProto> {
         final List<String> happened = new ArrayList<>();
         final Listener<AppendEntriesRequestProto> listener;
 
-        Appends(RaftRpcInterceptor keeper) {
-            listener = keeper.interceptCall(
+        Appends(RaftRpcInterceptor interceptor) {
+            listener = interceptor.interceptCall(
                     this, new Metadata(), (call, headers) -> new Listener<AppendEntriesRequestProto>() {
                         @Override
                         public void onMessage(AppendEntriesRequestProto request) {
-                            happened.add("let in");
+                            happened.add("admitted");
                         }
                     });
         }
@@ -160,13 +166,13 @@ class RaftRpcInterceptorTest {
         }
 
         @Override
-        public void hasForgotten(String how) {}
+        public void onEntriesLost(String how) {}
 
         @Override
-        public void isNeededBy(RaftPeerId candidate) {}
+        public void onVoteNeeded(RaftPeerId candidate) {}
 
         @Override
-        public void isLed() {}
+        public void onLeaderContact() {}
     }
 
     private static RequestVoteReplyProto reply(long term, long index) {

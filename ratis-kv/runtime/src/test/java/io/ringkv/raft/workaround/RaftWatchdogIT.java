@@ -50,7 +50,7 @@ class RaftWatchdogIT {
         }
     }
 
-    /** The fear: its disk hangs, it commits nothing any more, and nobody else may, as it still sends heartbeats. */
+    /** Guards against a leader whose disk hangs: it commits nothing, and its heartbeats prevent an election. */
     @Test
     void takesTheLeadershipFromAMemberWhoseDiskHangs() {
         nodes.create(group, 1, 2, 3);
@@ -69,7 +69,10 @@ class RaftWatchdogIT {
         }
     }
 
-    /** The fear: a disk never answers again, and the replica is missed for ever by a group whose members all seem well. */
+    /**
+     * Guards against this failure: a disk never answers again, and the replica is missed indefinitely by a group whose
+     * members all seem well.
+     */
     @Test
     void takesALogForFailedWhoseDiskHangs() {
         nodes.create(group, 1, 2, 3);
@@ -80,7 +83,7 @@ class RaftWatchdogIT {
         try (RaftWatchdog unused = new RaftWatchdog(
                 hanging, List.of(division), division.ratis().getRaftServer().getServerRpc(), 1_000, 1_500)) {
             nodes.write(group, "a");
-            assertThat(get(machine.logFailure)).hasMessageContaining("the disk hangs: entry 1 was not written");
+            assertThat(get(machine.logFailure)).hasMessageContaining("the disk hangs: entry 1 was not fsynced");
         } finally {
             machine.hanging.countDown();
         }
@@ -102,9 +105,9 @@ class RaftWatchdogIT {
     }
 
     /**
-     * The fear: a follower has written an entry through, and its answer is lost. The entry is committed without it, and nothing more is
-     * written. The leader sends it again and again, and each time the follower refuses what it knows as committed: it cannot take
-     * over, and is given up in the end as one that has forgotten.
+     * A follower has fsynced an entry, but its reply is lost. The entry is committed without it and no write follows.
+     * The leader must not keep resending the entry, which the follower rejects as already committed: the follower could
+     * not take over, and would finally be treated as having lost its log.
      */
     @Test
     void knowsWhatAFollowerHasWhoseLastAnswerWasLost() throws IOException {
@@ -125,9 +128,12 @@ class RaftWatchdogIT {
         assertThat(nodes.idOf(nodes.awaitLeader(group))).isEqualTo(other);
     }
 
-    /** The fear: the network works again, and the members go on sending into connections that lead nowhere. */
+    /**
+     * Guards against this failure: the network works again, and the members go on sending into connections that lead
+     * nowhere.
+     */
     @Test
-    void connectsAnewWhenConnectionsAreForgotten() throws IOException {
+    void reconnectsWhenConnectionsAreDropped() throws IOException {
         RaftDivision leader = createBehindRelays();
         get(leader.propose(bytes("a")));
 
@@ -141,9 +147,12 @@ class RaftWatchdogIT {
         }
     }
 
-    /** The fear: a follower that is cut off lacks entries that are purged, and its silence is taken for that of one that loads a snapshot. */
+    /**
+     * Guards against this failure: a follower that is cut off lacks entries that are purged, and its silence is taken
+     * for that of one that loads a snapshot.
+     */
     @Test
-    void connectsAnewToAFollowerThatWasCutOffWhileTheLogWasPurged() throws IOException {
+    void reconnectsToAFollowerThatWasCutOffWhileTheLogWasPurged() throws IOException {
         nodes.schedule = new SnapshotSchedule(50, 1 << 30, 3_600_000);
         RaftDivision leader = createBehindRelays();
         nodes.write(group, "first");
@@ -165,11 +174,11 @@ class RaftWatchdogIT {
     }
 
     /**
-     * The fear: nobody has written for long, and a firewall has forgotten the connections for entries. Heartbeats have others, so that
-     * all seems well, and no write is taken.
+     * After a long idle time a firewall has dropped the connections for entries. Heartbeats use other connections, so
+     * the group looks healthy but accepts no write.
      */
     @Test
-    void connectsAnewWhenOnlyTheConnectionsForEntriesAreForgotten() throws IOException {
+    void reconnectsWhenOnlyTheConnectionsForEntriesAreDropped() throws IOException {
         RaftDivision leader = createBehindRelays();
         get(leader.propose(new byte[200_000]));
         for (long id = 1; id <= 3; id++) {
@@ -187,7 +196,10 @@ class RaftWatchdogIT {
                         .join());
     }
 
-    /** The fear: all disks are full during an election, and when there is room again nobody stands for election any more. */
+    /**
+     * Guards against this failure: all disks are full during an election, and when there is room again nobody stands
+     * for election any more.
+     */
     @Test
     void letsCandidatesStandAgainThatCouldNotWriteTheirTerm() throws IOException {
         nodes.create(group, 1, 2, 3);

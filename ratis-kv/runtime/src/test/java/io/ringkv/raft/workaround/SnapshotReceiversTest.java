@@ -6,7 +6,10 @@ import io.ringkv.raft.FollowerProgress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The fears: a dead connection is kept for a snapshot that nobody receives; or a new connection ends a copy that is nearly done. */
+/**
+ * Guards against these failures: a dead connection is kept for a snapshot that nobody receives; or a new connection
+ * ends a copy that is nearly done.
+ */
 class SnapshotReceiversTest {
     private final SnapshotReceivers receivers = new SnapshotReceivers(500);
 
@@ -41,13 +44,13 @@ class SnapshotReceiversTest {
     @Test
     void remembersOverALookAtWhichTheFollowersAreNotKnown() {
         assertThat(receives(100, 7, 20)).isTrue();
-        assertThat(receivers.look(100, List.of())).isEmpty();
+        assertThat(receivers.check(100, List.of())).isEmpty();
         assertThat(receives(100, 7, 1_020)).isTrue();
     }
 
     private boolean receives(long firstIndex, long matchIndex, long silentMillis) {
         return receivers
-                .look(firstIndex, List.of(new FollowerProgress(2, matchIndex, silentMillis)))
+                .check(firstIndex, List.of(new FollowerProgress(2, matchIndex, silentMillis)))
                 .contains(2L);
     }
 }

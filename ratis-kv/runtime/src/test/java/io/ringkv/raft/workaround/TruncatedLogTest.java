@@ -10,28 +10,34 @@ class TruncatedLogTest {
 
     private final TruncatedLog log = new TruncatedLog();
 
-    /** The fear: an entry is acknowledged while the disk still holds that of a former leader in its place. */
+    /**
+     * Guards against this failure: an entry is acknowledged while the disk still holds that of a former leader in its
+     * place.
+     */
     @Test
     void isNotTrustedUntilTheFilesAreCut() throws Exception {
         assertThat(log.end()).isEqualTo(ALL);
         CompletableFuture<Void> first = log.cutBefore(10);
-        log.writesThrough(); // what was to be written before
+        log.onFlush(); // what was to be written before
         assertThat(log.end()).isEqualTo(9);
 
         CompletableFuture<Void> second = log.cutBefore(7);
         first.get();
-        log.writesThrough();
+        log.onFlush();
         assertThat(log.end()).isEqualTo(6);
 
         assertThat(log.awaitWhole(1)).isFalse();
         second.get();
         assertThat(log.end()).as("the flush index is only about to be set").isEqualTo(6);
-        log.writesThrough();
+        log.onFlush();
         assertThat(log.end()).isEqualTo(ALL);
         assertThat(log.awaitWhole(0)).isTrue();
     }
 
-    /** The fear: a snapshot arrives before the files are cut, which then never happens, and nothing is acknowledged any more. */
+    /**
+     * Guards against this failure: a snapshot arrives before the files are cut, which then never happens, and nothing
+     * is acknowledged any more.
+     */
     @Test
     void isTrustedAgainAfterASnapshot() throws Exception {
         CompletableFuture<Void> dropped = log.cutBefore(10);
@@ -41,10 +47,10 @@ class TruncatedLogTest {
 
         CompletableFuture<Void> next = log.cutBefore(20);
         dropped.get();
-        log.writesThrough();
+        log.onFlush();
         assertThat(log.end()).isEqualTo(19);
         next.get();
-        log.writesThrough();
+        log.onFlush();
         assertThat(log.end()).isEqualTo(ALL);
     }
 }

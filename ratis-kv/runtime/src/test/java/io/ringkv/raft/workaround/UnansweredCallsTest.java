@@ -8,23 +8,23 @@ import org.junit.jupiter.api.Test;
 class UnansweredCallsTest {
     private final UnansweredCalls calls = new UnansweredCalls();
 
-    /** The fear: a replica rests for days, and the leader's heap fills with calls to it. */
+    /** Guards against the leader's heap filling with calls to a replica that is suspended for days. */
     @Test
     void renewsAConnectionEveryHalfHour() {
         for (int round = 0; round < 3; round++) {
-            for (int look = 1; look < UnansweredCalls.LOOKS; look++) {
-                assertThat(calls.look(Set.of(1L))).isEmpty();
+            for (int check = 1; check < UnansweredCalls.CHECKS; check++) {
+                assertThat(calls.check(Set.of(1L))).isEmpty();
             }
-            assertThat(calls.look(Set.of(1L))).containsExactly(1L);
+            assertThat(calls.check(Set.of(1L))).containsExactly(1L);
         }
     }
 
     @Test
     void forgetsWhoAnsweredMeanwhile() {
-        for (int look = 1; look < UnansweredCalls.LOOKS; look++) {
-            assertThat(calls.look(Set.of(1L, 2L))).isEmpty();
+        for (int check = 1; check < UnansweredCalls.CHECKS; check++) {
+            assertThat(calls.check(Set.of(1L, 2L))).isEmpty();
         }
-        assertThat(calls.look(Set.of(2L))).containsExactly(2L);
-        assertThat(calls.look(Set.of(1L))).isEmpty();
+        assertThat(calls.check(Set.of(2L))).containsExactly(2L);
+        assertThat(calls.check(Set.of(1L))).isEmpty();
     }
 }

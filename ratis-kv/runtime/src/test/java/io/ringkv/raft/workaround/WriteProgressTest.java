@@ -9,21 +9,21 @@ class WriteProgressTest {
 
     @Test
     void countsWhileEntriesWaitAndNoneIsWritten() {
-        assertThat(progress.look(10, 12)).as("the first time").isZero();
-        assertThat(progress.look(10, 12)).isEqualTo(1);
-        assertThat(progress.look(10, 13)).isEqualTo(2);
-        assertThat(progress.look(11, 13)).as("it goes on").isZero();
-        assertThat(progress.look(11, 13)).isEqualTo(1);
-        assertThat(progress.look(13, 13)).isZero();
-        assertThat(progress.look(13, 13)).as("nothing waits").isZero();
+        assertThat(progress.check(10, 12)).as("the first time").isZero();
+        assertThat(progress.check(10, 12)).isEqualTo(1);
+        assertThat(progress.check(10, 13)).isEqualTo(2);
+        assertThat(progress.check(11, 13)).as("it goes on").isZero();
+        assertThat(progress.check(11, 13)).isEqualTo(1);
+        assertThat(progress.check(13, 13)).isZero();
+        assertThat(progress.check(13, 13)).as("nothing waits").isZero();
     }
 
     @Test
     void countsNotWhatCannotBeTold() {
-        assertThat(progress.look(10, 12)).isZero();
-        assertThat(progress.look(10, 12)).isEqualTo(1);
-        assertThat(progress.look(10, Long.MAX_VALUE)).as("the log is closed").isZero();
-        assertThat(progress.look(10, 12)).isEqualTo(1);
-        assertThat(progress.look(7, 12)).as("it was cut").isZero();
+        assertThat(progress.check(10, 12)).isZero();
+        assertThat(progress.check(10, 12)).isEqualTo(1);
+        assertThat(progress.check(10, Long.MAX_VALUE)).as("the log is closed").isZero();
+        assertThat(progress.check(10, 12)).isEqualTo(1);
+        assertThat(progress.check(7, 12)).as("it was cut").isZero();
     }
 }
