@@ -122,7 +122,7 @@ class DataDirectoryTest {
 
             assertThatThrownBy(() -> directory.checkLabel("g1", "g2"))
                     .hasMessageContaining("DATA_DIRECTORY_FOREIGN")
-                    .hasMessageContaining("that of greeter g1");
+                    .hasMessageContaining("belongs to greeter g1");
         }
     }
 

@@ -363,7 +363,7 @@ class RaftNodeIT {
                 .setLeaderId(RaftIds.peer(nodes.idOf(leader)))
                 .build()) {
             assertThatThrownBy(() -> client.io().send(Message.valueOf("fail")))
-                    .hasMessageContaining("proposed in the leader's own process");
+                    .hasMessageContaining("proposed only from the leader's own process");
         }
         get(leader.propose(bytes("a")));
         assertThat(leader.machine().failure()).isNull();

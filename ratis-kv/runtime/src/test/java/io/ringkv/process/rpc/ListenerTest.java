@@ -44,7 +44,7 @@ class ListenerTest {
                     .isInstanceOfSatisfying(
                             RingKvException.class,
                             failure -> assertThat(failure.code()).isEqualTo(ErrorCode.PORT_IN_USE))
-                    .hasMessageContaining("The peer port localhost:" + first.port());
+                    .hasMessageContaining("Cannot listen on the peer port localhost:" + first.port());
         }
     }
 

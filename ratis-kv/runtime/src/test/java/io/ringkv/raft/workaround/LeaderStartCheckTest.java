@@ -34,12 +34,12 @@ class LeaderStartCheckTest {
             TruncatedLog log = new TruncatedLog();
             storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(7, SELF));
             assertThat(LeaderStartCheck.flaw(storage, 7, SELF, log)).isNull();
-            assertThat(LeaderStartCheck.flaw(storage, 8, SELF, log)).contains("overtaken");
+            assertThat(LeaderStartCheck.flaw(storage, 8, SELF, log)).contains("did not win the election");
 
             storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(8, null));
-            assertThat(LeaderStartCheck.flaw(storage, 8, SELF, log)).contains("overtaken");
+            assertThat(LeaderStartCheck.flaw(storage, 8, SELF, log)).contains("did not win the election");
             storage.getMetadataFile().persist(RaftStorageMetadata.valueOf(8, RaftIds.peer(2)));
-            assertThat(LeaderStartCheck.flaw(storage, 8, SELF, log)).contains("overtaken");
+            assertThat(LeaderStartCheck.flaw(storage, 8, SELF, log)).contains("did not win the election");
         }
     }
 }
