@@ -28,26 +28,27 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The directories store their addresses, so the cases use the same fixed ports and must run one after another.
  */
 final class StoredDataIT {
-    /** With the boot id of the fixtures, a cleanly stopped server reuses its stores. With another, it rebuilds them. */
+    /** After a clean shutdown a server reuses its stores. Without them, or after a crash, it loads its snapshots. */
     static Stream<Arguments> dataSets() throws IOException {
         return Release.all().stream()
                 .flatMap(release -> Stream.of(
-                        arguments(release, "stopped", "fixture"),
-                        arguments(release, "stopped", "rebooted"),
-                        arguments(release, "killed", "fixture")));
+                        arguments(release, "stopped", true),
+                        arguments(release, "stopped", false),
+                        arguments(release, "killed", true)));
     }
 
-    @ParameterizedTest(name = "{0}, {1}, boot id {2}")
+    @ParameterizedTest(name = "{0}, {1}, with stores: {2}")
     @MethodSource("dataSets")
-    void findsEverythingAndAcceptsWrites(Release release, String set, String bootId, @TempDir Path directory)
+    void findsEverythingAndAcceptsWrites(Release release, String set, boolean withStores, @TempDir Path directory)
             throws IOException {
-        unzip(release.directory().resolve(set + ".zip"), directory);
+        unzip(release.directory().resolve(set + ".zip"), directory, withStores);
         assertThat(StoredData.hasFirstLogSegment(directory.toFile(), ""))
                 .as("a log is complete, so the fixture would open without its snapshots")
                 .isFalse();
         List<String> state = release.lines(set + "-state.txt");
         assertThat(state).anyMatch(line -> line.matches("operation \\d+ MOVE\\w* .* DONE"));
-        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), bootId);
+        // The boot id that make-fixtures used, so that the result does not depend on this machine.
+        Path bootIdFile = Files.writeString(directory.resolve("boot-id"), "fixture");
 
         try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(4)
                 .withShards(2)
@@ -85,9 +86,12 @@ final class StoredDataIT {
         }
     }
 
-    private static void unzip(Path archive, Path directory) throws IOException {
+    private static void unzip(Path archive, Path directory, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(archive))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (!withStores && entry.getName().contains("/store/")) {
+                    continue;
+                }
                 if (entry.isDirectory()) {
                     Files.createDirectories(directory.resolve(entry.getName()));
                 } else {
