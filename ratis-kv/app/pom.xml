@@ -79,11 +79,13 @@
             <configuration>
               <exportAntProperties>true</exportAntProperties>
               <target>
-                <!-- With an explicit git-dir, a source archive does not get the commit of a repository around it. -->
-                <exec executable="git" outputproperty="git.head" errorproperty="git.error" resultproperty="git.result" failifexecutionfails="false">
-                  <arg value="--git-dir=${ringkv.root}/.git" />
+                <!-- Runs git only if this tree has a .git of its own: a directory, or a file in a worktree. -->
+                <apply executable="git" type="both" outputproperty="git.head" resultproperty="git.result" failifexecutionfails="false">
+                  <arg value="--git-dir" />
+                  <srcfile />
                   <arg line="rev-parse --short=7 HEAD" />
-                </exec>
+                  <fileset dir="${ringkv.root}" includes=".git" defaultexcludes="false" />
+                </apply>
                 <condition property="ringkv.commit" value="${git.head}" else="unknown">
                   <equals arg1="${git.result}" arg2="0" />
                 </condition>
