@@ -136,7 +136,8 @@ final class ConnectionIT {
                         failure -> assertThat(failure.code()).isEqualTo(ErrorCode.OUTCOME_UNKNOWN))
                 .hasMessage(
                         "OUTCOME_UNKNOWN: The managers did not answer within 300 ms."
-                                + " The change may have been made, or not. Make it again: what is done already changes nothing.");
+                                + " The change may or may not have been applied."
+                                + " Repeat the change; it has no effect if it was already applied.");
     }
 
     /** The fear: the first attempt made the change and got no answer; the second is refused because of it. */
@@ -247,7 +248,7 @@ final class ConnectionIT {
 
             assertThatThrownBy(() -> small.get(KEY)).isInstanceOfSatisfying(RingKvException.class, e -> {
                 assertThat(e.code()).isEqualTo(ErrorCode.CLIENT_QUEUE_FULL);
-                assertThat(e).hasMessageContaining("10 unanswered requests");
+                assertThat(e).hasMessageContaining("10 outstanding requests");
             });
             CompletableFuture.allOf(accepted.toArray(CompletableFuture[]::new)).join();
             small.blocking().get(KEY);

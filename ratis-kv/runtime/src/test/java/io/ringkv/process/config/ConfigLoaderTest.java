@@ -138,7 +138,7 @@ class ConfigLoaderTest {
                 () -> new ConfigLoader(SETTINGS).flags(Map.of("entirely-else", "5s")),
                 ErrorCode.UNKNOWN_CONFIG_KEY,
                 "no setting entirely-else",
-                "Correct it, or remove it");
+                "Correct the key or remove it");
     }
 
     @Test

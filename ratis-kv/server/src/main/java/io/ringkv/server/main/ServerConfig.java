@@ -165,10 +165,10 @@ public record ServerConfig(
                         config.get(ServerSettings.REQUEST_BYTES_MAX).bytes(),
                         Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES),
                 config.get(ServerSettings.STREAMS_MAX),
-                (int) config.get(ServerSettings.DOOR_HEARTBEAT).toMillis(),
-                (int) config.get(ServerSettings.DOOR_SILENCE).toMillis(),
+                (int) config.get(ServerSettings.FRONTEND_HEARTBEAT).toMillis(),
+                (int) config.get(ServerSettings.IDLE_TIMEOUT).toMillis(),
                 (int) config.get(ServerSettings.RETRY_AFTER).toMillis(),
-                (int) config.get(ServerSettings.SWEEP).toMillis(),
+                (int) config.get(ServerSettings.EXPIRY_INTERVAL).toMillis(),
                 (int) config.get(ServerSettings.REPLICA_WAIT).toMillis(),
                 LEADERLESS_ELECTIONS
                         * (int) config.get(ServerSettings.ELECTION_TIMEOUT_MAX).toMillis());

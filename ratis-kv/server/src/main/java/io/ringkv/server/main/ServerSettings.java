@@ -128,7 +128,7 @@ public final class ServerSettings {
                     "large scan pages are read one at a time",
                     "higher memory use for each client that does not read its results")
             .withFormerKeys("door.stream-results");
-    static final Setting<Duration> DOOR_HEARTBEAT = Setting.of(
+    static final Setting<Duration> FRONTEND_HEARTBEAT = Setting.of(
                     "frontend.heartbeat",
                     SettingTypes.duration(Duration.ofMillis(50), Duration.ofMillis(500)),
                     Duration.ofMillis(300),
@@ -144,7 +144,7 @@ public final class ServerSettings {
                             + " client tries another replica.")
             .withEffects("reads bounce from replica to replica", "reads stall on a replica that is far behind")
             .withFormerKeys("door.replica-wait");
-    static final Setting<Duration> DOOR_SILENCE = Setting.of(
+    static final Setting<Duration> IDLE_TIMEOUT = Setting.of(
                     "frontend.idle-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofMinutes(10)),
                     Duration.ofSeconds(10),
@@ -158,7 +158,7 @@ public final class ServerSettings {
                     "How long a client is told to wait after a request is rejected because of overload.")
             .withEffects("rejected clients retry at once and cost CPU time", "the server is idle after a burst")
             .withFormerKeys("door.retry-after");
-    static final Setting<Duration> SWEEP = Setting.of(
+    static final Setting<Duration> EXPIRY_INTERVAL = Setting.of(
                     "frontend.expiry-interval",
                     SettingTypes.duration(Duration.ofMillis(10), Duration.ofSeconds(5)),
                     Duration.ofMillis(50),
@@ -306,11 +306,11 @@ public final class ServerSettings {
             STREAM_CREDIT,
             STREAM_RESULTS,
             REQUEST_BYTES_MAX,
-            DOOR_HEARTBEAT,
-            DOOR_SILENCE,
+            FRONTEND_HEARTBEAT,
+            IDLE_TIMEOUT,
             REPLICA_WAIT,
             RETRY_AFTER,
-            SWEEP,
+            EXPIRY_INTERVAL,
             BARRIER_HEDGE,
             BARRIER_TIMEOUT,
             BARRIER_DEPOSE_AFTER,

@@ -34,7 +34,7 @@ final class QuorumLossDetectorTest {
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.QUORUM_LOST);
         assertThat(refusal.notAppended()).isTrue();
-        assertThat(refusal.message()).contains("Shard 1 ", "of its 3 replicas 2 ", "(s2, s3)", "ringkv recover plan");
+        assertThat(refusal.message()).contains("Shard 1 ", "of its 3 replicas, 2 ", "(s2, s3)", "ringkv recover plan");
     }
 
     @Test

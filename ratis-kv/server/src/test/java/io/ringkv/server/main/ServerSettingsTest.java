@@ -68,7 +68,7 @@ final class ServerSettingsTest {
         ServerConfig config = ServerConfig.of(Config.defaults(ServerSettings.all()));
 
         assertThat(config.batch().clientBytesMax())
-                .isLessThanOrEqualTo(config.door().streamCreditBytes() / 4);
+                .isLessThanOrEqualTo(config.frontend().streamCreditBytes() / 4);
     }
 
     /** The test kit passes its server settings through {@link ConfigLoader#flags} as well. */

@@ -99,7 +99,7 @@ class ServerStartTest {
     void refusesTheDirectoryOfAnotherServer() {
         join("a", "s1");
 
-        assertRefused("a", "s2", Map.of(), ErrorCode.DATA_DIRECTORY_FOREIGN, "that of server s1");
+        assertRefused("a", "s2", Map.of(), ErrorCode.DATA_DIRECTORY_FOREIGN, "belongs to server s1");
     }
 
     @Test

@@ -52,7 +52,7 @@ final class BenchCommandIT {
                 .anySatisfy(count -> assertThat(count).isPositive());
         assertThat(numbers("failures", document)).containsExactly(0L, 0L, 0L);
         assertThat(document).contains("\"throughputShareDuring\":", "\"p99FactorDuring\":");
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("Server s2 is being emptied.");
+        assertThat(err.toString(StandardCharsets.UTF_8)).contains("Server s2 is being drained.");
     }
 
     @Test

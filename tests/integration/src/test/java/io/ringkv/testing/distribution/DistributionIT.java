@@ -59,7 +59,7 @@ final class DistributionIT {
         Finished finished = run(Map.of("JAVA_HOME", directory.toString()), LAUNCHER.toString(), "version");
 
         assertThat(finished.exitCode()).isEqualTo(78);
-        assertThat(finished.err()).startsWith("WRONG_JDK: ").contains(directory.toString(), "holds no Java");
+        assertThat(finished.err()).startsWith("WRONG_JDK: ").contains(directory.toString(), "contains no Java");
     }
 
     @Test
@@ -67,7 +67,7 @@ final class DistributionIT {
         Finished finished = run(Map.of("RINGKV_HOME", directory.toString()), LAUNCHER.toString(), "version");
 
         assertThat(finished.exitCode()).isEqualTo(1);
-        assertThat(finished.err()).contains(directory.toString(), "no RingKV distribution");
+        assertThat(finished.err()).contains(directory.toString(), "not a RingKV distribution");
     }
 
     @Test

@@ -32,6 +32,7 @@ final class ClusterSettingsScriptTest {
                 .variable("RINGKV_SNAPSHOT_ENTRIES", "100")
                 .variable("RINGKV_DOWN_AFTER", "30s")
                 .variable("RINGKV_STOP_TIMEOUT", "9s")
+                .variable("RINGKV_DOOR_SILENCE", "7s")
                 .variable("RINGKV_SNAPSHOT", "misspelled");
         Path tree = directory.resolve("tree");
         copyConfiguration(tree);
@@ -45,11 +46,12 @@ final class ClusterSettingsScriptTest {
 
         assertThat(Files.readAllLines(tree.resolve("server")))
                 .contains("RINGKV_SNAPSHOT_ENTRIES=100", "RINGKV_STOP_TIMEOUT=9s", "RINGKV_SNAPSHOT=misspelled")
+                .contains("RINGKV_DOOR_SILENCE=7s")
                 .doesNotContain("RINGKV_DOWN_AFTER=30s");
         assertThat(Files.readAllLines(tree.resolve("manager")))
                 .contains("RINGKV_DOWN_AFTER=30s", "RINGKV_STOP_TIMEOUT=9s", "RINGKV_SNAPSHOT=misspelled")
                 .contains("member.replace-after=10s")
-                .doesNotContain("RINGKV_SNAPSHOT_ENTRIES=100", "down-after=10s");
+                .doesNotContain("RINGKV_SNAPSHOT_ENTRIES=100", "RINGKV_DOOR_SILENCE=7s", "down-after=10s");
     }
 
     private static void copyConfiguration(Path tree) throws IOException {
