@@ -48,7 +48,7 @@
   <dependencySets>
     <dependencySet>
       <outputDirectory>lib</outputDirectory>
-      <!-- Test frameworks are brought by whoever tests with the kit; annotations are for compilers. -->
+      <!-- Users of the test kit bring their own test framework, and annotations are needed only to compile. -->
       <excludes>
         <exclude>com.google.android:annotations</exclude>
         <exclude>org.apiguardian:*</exclude>

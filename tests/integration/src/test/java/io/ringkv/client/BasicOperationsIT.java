@@ -219,7 +219,7 @@ final class BasicOperationsIT {
                 .isEqualTo(600_000);
     }
 
-    /** Feared: what was not asked for, because time was over, is missing from the answer as if it did not exist. */
+    /** Guards against: what was not asked for, because time was over, is missing from the answer as if it did not exist. */
     @Test
     void readsAllKeysOrFails() {
         blocking.put(KEY, ONE);
@@ -234,7 +234,7 @@ final class BasicOperationsIT {
                         e -> assertThat(e.code()).isEqualTo(ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED));
     }
 
-    /** Feared: a thread that waits for a client that another thread closes waits for ever. */
+    /** Guards against: a thread that waits for a client that another thread closes waits forever. */
     @Test
     void closingEndsWhatWaitsForTheCluster() {
         ReadOptions patient = ReadOptions.defaults().withTimeout(Duration.ofMinutes(5));

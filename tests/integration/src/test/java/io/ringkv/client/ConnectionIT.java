@@ -71,13 +71,13 @@ final class ConnectionIT {
         frozen.setSilent(true);
         cluster.shardOf(KEY).setLeader(cluster.followerOf(KEY).id());
 
-        // Within the default time limit of 5 s, which a wait for the frozen server would exceed.
+        // Within the default timeout of 5 s, which a wait for the frozen server would exceed.
         assertThat(blocking.get(KEY).value()).contains(VALUE);
         assertThat(blocking.put(KEY, VALUE).version()).isEqualTo(2);
         assertThat(cluster.shardOf(KEY).executedTwice()).isZero();
     }
 
-    /** The fear: requests are used to find out whether a frozen server is back, and each waits a second for it. */
+    /** Guards against: requests are used to find out whether a frozen server is back, and each waits a second for it. */
     @Test
     void noRequestWaitsForAServerThatIsKnownToBeSilent() {
         blocking.put(KEY, VALUE);
@@ -134,13 +134,12 @@ final class ConnectionIT {
                 .isInstanceOfSatisfying(
                         RingKvException.class,
                         failure -> assertThat(failure.code()).isEqualTo(ErrorCode.OUTCOME_UNKNOWN))
-                .hasMessage(
-                        "OUTCOME_UNKNOWN: The managers did not answer within 300 ms."
-                                + " The change may or may not have been applied."
-                                + " Repeat the change; it has no effect if it was already applied.");
+                .hasMessage("OUTCOME_UNKNOWN: The managers did not answer within 300 ms."
+                        + " The change may or may not have been applied."
+                        + " Repeat the change; it has no effect if it was already applied.");
     }
 
-    /** The fear: the first attempt made the change and got no answer; the second is refused because of it. */
+    /** Guards against: the first attempt made the change and got no answer; the second is refused because of it. */
     @Test
     void aRefusalAfterAnAttemptInDoubtIsNoRefusal() {
         RingKvException refusal = new RingKvException(ErrorCode.SAFETY_REFUSED, "Shard 1 is not lost");
@@ -157,7 +156,7 @@ final class ConnectionIT {
                 .hasMessageContaining("Shard 1 is not lost");
     }
 
-    /** The fear: threads that ask while the loops end wait for ever. */
+    /** Guards against: threads that ask while the loops end wait forever. */
     @Test
     void requestsAfterTheLoopsHaveEndedFail() {
         EventLoops loops = EventLoops.start(1, "own");
@@ -276,8 +275,8 @@ final class ConnectionIT {
     }
 
     /**
-     * The fear: all processes, or the way to them, are so slow that none gives a map before it is left for the next, and the client
-     * begins anew for ever.
+     * Guards against: all processes, or the way to them, are so slow that none gives a map before it is left for the next, and the client
+     * starts again forever.
      */
     @Test
     void anEndpointThatTakesLongToAnswerIsGivenTheTimeInTheEnd() throws IOException {
@@ -288,7 +287,7 @@ final class ConnectionIT {
         }
     }
 
-    /** The fear: a client that is far from all servers gives up each connection before it is made. */
+    /** Guards against: a client that is far from all servers gives up each connection before it is made. */
     @Test
     void serversThatAreFarAwayAreGivenTheTimeInTheEnd() throws IOException {
         try (ForgetfulRelay first = relayTo(cluster.server(1), 1_200);
@@ -301,7 +300,7 @@ final class ConnectionIT {
         }
     }
 
-    /** The fear: a large answer takes longer than a server may be silent, is broken off, and begins anew for ever. */
+    /** Guards against: a large answer takes longer than a server may be silent, is broken off, and starts again forever. */
     @Test
     void aLargeAnswerMayTakeItsTime() throws IOException {
         try (ForgetfulRelay link = relayTo(cluster.leaderOf(KEY), 0);

@@ -55,7 +55,7 @@ final class ReadConsistencyIT {
         assertThat(lastRead().getMinimumRevision()).isEqualTo(result.freshness().revision());
     }
 
-    /** The fear: a client that was told that a key is gone reads it from a replica that does not know yet. */
+    /** Guards against: a client that was told that a key is gone reads it from a replica that does not know yet. */
     @Test
     void sessionReadsAskForWhatTheClientFoundGone() {
         blocking.put(KEY, VALUE);

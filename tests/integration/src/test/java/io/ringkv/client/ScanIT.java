@@ -39,7 +39,7 @@ final class ScanIT {
         cluster.close();
     }
 
-    /** The fear: whoever asks a cluster that is just being made gets an error long before the time is over. */
+    /** Guards against: a client of a cluster that is still being created gets an error long before the time is over. */
     @Test
     void waitsForShardsAsLongAsItMay() {
         blocking.put(Bytes.utf8("a"), Bytes.utf8("1"));
@@ -200,7 +200,7 @@ final class ScanIT {
     }
 
     @Test
-    void plansAgainFromWhereItIsWhenAShardSaysThatItWasCutAnew() {
+    void plansAgainFromWhereItIsWhenAShardSaysThatItWasSplit() {
         load(9, 1_500);
         AtomicInteger count = new AtomicInteger();
         cluster.servers()
@@ -229,7 +229,7 @@ final class ScanIT {
                         RingKvException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.FORBIDDEN));
     }
 
-    /** The fear: the failure of one scan breaks the connection, and with it what others wait for. */
+    /** Guards against: the failure of one scan breaks the connection, and with it what others wait for. */
     @Test
     void aScanForWhichThereIsNoRoomFailsAloneAndBreaksNoConnection() {
         try (FakeCluster small = FakeCluster.start(1, 2);
@@ -263,7 +263,7 @@ final class ScanIT {
         }
     }
 
-    /** The fear: what was asked for ahead fails while nobody waits, and the scan looks complete. */
+    /** Guards against: what was asked for ahead fails while nobody waits, and the scan looks complete. */
     @Test
     void aScanThatFailsBetweenTwoPagesSaysSo() {
         AtomicInteger asked = new AtomicInteger();

@@ -7,6 +7,7 @@ import io.ringkv.lab.sabotage.Sabotage;
 import io.ringkv.testing.lab.check.CheckResult;
 import io.ringkv.testing.lab.check.Verdict;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Shows that the lab detects deliberate bugs. These need no faults and are detected in seconds; {@link AllSabotagesIT}
  * covers all of them.
  */
+@Tag("system")
 final class SabotageIT {
     @ParameterizedTest
     @EnumSource(

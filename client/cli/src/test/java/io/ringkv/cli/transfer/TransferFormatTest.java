@@ -16,7 +16,7 @@ final class TransferFormatTest {
     @ParameterizedTest
     @EnumSource(TransferFormat.class)
     void anyBytesComeBackAndTheLineHasNoLineEnd(TransferFormat format) {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("ringkv.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int i = 0; i < 2000; i++) {
             TransferRecord record = new TransferRecord(bytes(random, 1), bytes(random, 0));

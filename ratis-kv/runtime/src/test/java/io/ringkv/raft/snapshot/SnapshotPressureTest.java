@@ -48,7 +48,7 @@ class SnapshotPressureTest {
     /** Guards against this failure: all are too long together, and none is asked; then the heap fills up. */
     @Test
     void keepsTheSumNearTheLimitUnderSkewedWrites() {
-        long seed = System.nanoTime();
+        long seed = Long.getLong("ringkv.seed", System.nanoTime());
         SplittableRandom random = new SplittableRandom(seed);
         SnapshotPressure pressure = new SnapshotPressure(10_000);
         List<SnapshotPressure.Share> logs = new ArrayList<>();

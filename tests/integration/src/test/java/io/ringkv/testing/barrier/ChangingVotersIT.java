@@ -184,7 +184,7 @@ class ChangingVotersIT {
         cluster.changeVoters(c, c, d, e);
         cluster.writeAcknowledged(c, "x", "new");
 
-        // For a its voters still are a, b and c. All depends on b, whose replica is deleted, and then there anew.
+        // For a its voters still are a, b and c. All depends on b, whose replica is deleted, and then recreated.
         peersOfA.cut(serverId(c.id()));
         b.removeGroup();
         assertRefusedThoughItIsRead();

@@ -35,7 +35,7 @@ class MovedShardIT {
 
     private static final int DEPOSED = 1;
     private static final int LEADER = 2;
-    private static final int MADE_ANEW = 3;
+    private static final int RECREATED = 3;
     /** Of the looks at a report, one in so many gives the instruction once more. */
     private static final int LOOKS_PER_INSTRUCTION = 20;
 
@@ -56,7 +56,7 @@ class MovedShardIT {
     }
 
     @Test
-    void deposedLeaderGetsNoMajorityFromAReplicaThatWasMadeAnew() {
+    void deposedLeaderGetsNoMajorityFromAReplicaThatWasRecreated() {
         servers.put(DEPOSED, "x", "before");
         Fault cut = servers.cutRaft(DEPOSED);
         servers.electOnly(LEADER);
@@ -64,15 +64,15 @@ class MovedShardIT {
         add(4);
         remove(DEPOSED);
         add(5);
-        remove(MADE_ANEW);
-        clean(MADE_ANEW);
-        prepare(MADE_ANEW);
+        remove(RECREATED);
+        clean(RECREATED);
+        prepare(RECREATED);
         assertThat(voters()).isEqualTo(ids(LEADER, 4, 5));
         assertThat(servers.server(DEPOSED).leads()).isTrue();
         long floor = servers.server(LEADER).term();
-        assertThat(report(MADE_ANEW).getTerm()).isEqualTo(floor);
+        assertThat(report(RECREATED).getTerm()).isEqualTo(floor);
 
-        Fault others = servers.cutRaft(DEPOSED, MADE_ANEW);
+        Fault others = servers.cutRaft(DEPOSED, RECREATED);
         cut.close();
         CompletableFuture<?> atDeposed = servers.submit(DEPOSED, "x", "by the deposed");
         servers.await(
@@ -81,16 +81,16 @@ class MovedShardIT {
                         && servers.server(DEPOSED).term() >= floor
                         && atDeposed.isDone());
         assertThat(atDeposed).isCompletedExceptionally();
-        assertThat(report(MADE_ANEW).getAppliedIndex()).isZero();
+        assertThat(report(RECREATED).getAppliedIndex()).isZero();
 
         // The true leader goes on, and takes it in.
         servers.put(LEADER, "x", "by the leader");
         others.close();
-        add(MADE_ANEW);
-        assertThat(voters()).isEqualTo(ids(LEADER, MADE_ANEW, 4, 5));
+        add(RECREATED);
+        assertThat(voters()).isEqualTo(ids(LEADER, RECREATED, 4, 5));
         servers.await(
                 "the write has come to it",
-                () -> "by the leader".equals(servers.server(MADE_ANEW).readHere("x")));
+                () -> "by the leader".equals(servers.server(RECREATED).readHere("x")));
         assertThat(servers.server(DEPOSED).readHere("x")).isEqualTo("before");
     }
 

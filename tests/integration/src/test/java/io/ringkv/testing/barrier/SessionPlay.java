@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * A writer who counts upwards at whoever leads, and readers who go from replica to replica with what the writer and they
+ * A writer who counts upwards at the current leader, and readers who go from replica to replica with what the writer and they
  * themselves have seen. Notes every answer that shows less.
  */
 final class SessionPlay implements AutoCloseable {

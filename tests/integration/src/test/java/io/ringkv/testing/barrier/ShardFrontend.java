@@ -25,7 +25,7 @@ import java.time.InstantSource;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
-/** The real door for clients of one server of {@link ShardServers}, for as long as its replicas live. */
+/** The real frontend of one server of {@link ShardServers}, for as long as its replicas live. */
 final class ShardFrontend implements AutoCloseable {
     private static final FrontendSettings SETTINGS =
             new FrontendSettings(256 << 10, 512 << 10, 4 << 20, 8, 1_000, 5_000, 5, 20, 60_000, 10_000);

@@ -12,7 +12,7 @@ import io.ringkv.rpc.Request;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** Requests of one key at the door, as a client would send them, and what is in the replies. */
+/** Requests of one key to the frontend, as a client would send them, and what is in the replies. */
 final class ShardRequests {
     /** Time to live for requests that are to be answered. */
     static final int LONG_MILLIS = 20_000;

@@ -77,12 +77,12 @@ final class ShardServer implements AutoCloseable {
     private final GrpcPeerConfirmations network;
     private final CuttablePeers peers;
     private final TermBarrier barrier;
-    private final MutableHandlerRegistry doors = new MutableHandlerRegistry();
+    private final MutableHandlerRegistry registry = new MutableHandlerRegistry();
     private final Server listener;
     private final ManagedChannel client;
-    private final Supplier<ShardFrontend> newDoor;
+    private final Supplier<ShardFrontend> newFrontend;
     private volatile @Nullable RatisReplicaHost host;
-    private @Nullable ShardFrontend door;
+    private @Nullable ShardFrontend frontend;
     private @Nullable ServerServiceDefinition offered;
     private int raftPort;
 
@@ -114,11 +114,11 @@ final class ShardServer implements AutoCloseable {
                 () -> clusterBytes, id, loop, peers, NanoClock.system(), settings, new SimpleMeterRegistry());
         listener = Listener.builder(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), loops)
                 .addService(new TermConfirmationService(() -> clusterBytes, id, this::replica, asking -> {}))
-                .fallbackHandlerRegistry(doors)
+                .fallbackHandlerRegistry(registry)
                 .build()
                 .start();
         client = Channels.open(address(), loops, loop);
-        newDoor = () -> new ShardFrontend(id, cluster, replicas(), barrier, loops, loop);
+        newFrontend = () -> new ShardFrontend(id, cluster, replicas(), barrier, loops, loop);
         startReplicas();
     }
 
@@ -154,29 +154,29 @@ final class ShardServer implements AutoCloseable {
                 new SimpleMeterRegistry());
         raftPort = started.port();
         host = started;
-        door = newDoor.get();
-        offered = door.definition();
-        doors.addService(offered);
+        frontend = newFrontend.get();
+        offered = frontend.definition();
+        registry.addService(offered);
     }
 
-    /** Ends the replicas and their door as a killed process does; barrier and peer door stay. */
+    /** Ends the replicas and their frontend as a killed process does; barrier and peer port stay. */
     void killReplicas() {
         RatisReplicaHost present = host;
-        closeDoor();
+        closeFrontend();
         host = null;
         if (present != null) {
             present.closeAbruptly();
         }
     }
 
-    private void closeDoor() {
+    private void closeFrontend() {
         if (offered != null) {
-            doors.removeService(offered);
+            registry.removeService(offered);
             offered = null;
         }
-        if (door != null) {
-            door.close();
-            door = null;
+        if (frontend != null) {
+            frontend.close();
+            frontend = null;
         }
     }
 
@@ -188,7 +188,7 @@ final class ShardServer implements AutoCloseable {
         return HOST + ":" + raftPort;
     }
 
-    /** Of the doors for peers and clients. */
+    /** The address of the peer and client services. */
     HostPort address() {
         return new HostPort(HOST, listener.getPort());
     }
@@ -233,7 +233,7 @@ final class ShardServer implements AutoCloseable {
         return replica == null ? 0 : replica.division().term();
     }
 
-    /** A read without the barrier: whoever believes to lead answers. The control in all attacks. */
+    /** A read without the barrier: any replica that believes it leads answers. The control in all attacks. */
     Answer readUnconfirmed(String key) {
         ShardReplica replica = replica();
         return replica == null || !replica.serving()
@@ -241,7 +241,7 @@ final class ShardServer implements AutoCloseable {
                 : readNow(replica.reader(), key);
     }
 
-    /** What the replica here has applied, whoever leads; null while there is none. */
+    /** What the replica here has applied, whichever replica leads; null while there is none. */
     @Nullable
     String readHere(String key) {
         ShardReplica replica = replica();
@@ -271,7 +271,7 @@ final class ShardServer implements AutoCloseable {
         return answer;
     }
 
-    /** A request at the door for clients. A call that fails, since the server is down, is answered UNAVAILABLE. */
+    /** A request to the frontend. A call that fails, since the server is down, is answered UNAVAILABLE. */
     CompletableFuture<Reply> execute(Request request) {
         KvGrpc.KvStub stub = KvGrpc.newStub(client).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
         CompletableFuture<ExecuteReply> reply = Unary.call(
@@ -298,7 +298,7 @@ final class ShardServer implements AutoCloseable {
         barrier.close();
         network.close();
         client.shutdownNow();
-        closeDoor();
+        closeFrontend();
         RatisReplicaHost present = host;
         if (present != null) {
             present.close();

@@ -61,13 +61,13 @@ final class CorruptionIT {
 
     /** A cross-section, another one each time. */
     @Test
-    void mendsOrRefusesDamageToAnyFile() throws IOException {
+    void repairsOrRefusesDamageToAnyFile() throws IOException {
         run(3, Long.getLong("ringkv.seed", System.nanoTime()));
     }
 
     @Test
     @Tag("soak")
-    void mendsOrRefusesHundredsOfDamages() {
+    void repairsOrRefusesHundredsOfDamages() {
         long seed = Long.getLong("ringkv.seed", System.nanoTime());
         List<CompletableFuture<Void>> runs = IntStream.range(0, CLUSTERS)
                 .mapToObj(cluster -> CompletableFuture.runAsync(
@@ -164,7 +164,7 @@ final class CorruptionIT {
         if (file == null) {
             return NO_FILE;
         }
-        return lostReplicas(data) > lost ? "made anew from the others" : "mended or harmless";
+        return lostReplicas(data) > lost ? "rebuilt from the others" : "repaired or harmless";
     }
 
     /** Lets the cluster work with what was damaged. */

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The store of a leader is damaged on disk while it serves: nobody is given anything wrong, and the replica is made anew. */
+/** The store of a leader is damaged on disk while it serves: nobody is given anything wrong, and the replica is rebuilt. */
 final class DamagedStoreIT {
     private static final Duration WAIT = Duration.ofSeconds(60);
     private static final int KEYS = 3_000;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The disk of a server fails while it works: whatever is written or forced is an error. Feared: a server that goes on and
+ * The disk of a server fails while it works: whatever is written or forced is an error. Guards against: a server that goes on and
  * acknowledges, one that never ends, and one that does not come back when the disk works again. Needs root.
  */
 @EnabledOnOs(OS.LINUX)

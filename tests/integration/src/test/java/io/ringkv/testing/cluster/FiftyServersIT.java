@@ -21,9 +21,11 @@ import java.util.LongSummaryStatistics;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Fifty servers: placed at once and evenly; three die at the same time, and nothing is lost or left unrepaired. */
+@Tag("system")
 final class FiftyServersIT {
     private static final int SERVERS = 50;
     private static final int SHARDS = 50;

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Clients that were frozen or cut off send again what they had no answer to, long after everything that only remembers for a
- * while has forgotten them. Feared: an increment that counts twice, or a result that is another one.
+ * while has forgotten them. Guards against: an increment that counts twice, or a result that is another one.
  */
 @Tag("soak")
 final class LateRetriesIT {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whoever writes to or reads from a shard that lost its majority hears of that, long before his time is over. */
+/** A client of a shard that has lost its majority is told so long before its timeout. */
 final class LostQuorumIT {
     private static final Duration LONG = Duration.ofMinutes(5);
     private static final Duration WAIT = Duration.ofSeconds(60);
@@ -53,7 +53,7 @@ final class LostQuorumIT {
         }
     }
 
-    /** Feared: as all servers answer, callers go on searching for a leader among them. */
+    /** Guards against: as all servers answer, callers go on searching for a leader among them. */
     @Test
     void saysSoTooWhenAllServersRunButTwoHaveLostTheirReplicas(@TempDir Path directory) throws IOException {
         EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(3)
@@ -66,8 +66,8 @@ final class LostQuorumIT {
             cluster.kill("s1");
             cluster.kill("s2");
             for (String server : List.of("s1", "s2")) {
-                // Each of them can be made anew out of the other.
-                for (ServerFile votes : List.of(ServerFile.TERM_AND_VOTE, ServerFile.PROMISES)) {
+                // Each of them can be rebuilt out of the other.
+                for (ServerFile votes : List.of(ServerFile.TERM_AND_VOTE, ServerFile.ACK_STATE)) {
                     for (Path file : votes.filesIn(directory.resolve(server))) {
                         Files.delete(file);
                     }

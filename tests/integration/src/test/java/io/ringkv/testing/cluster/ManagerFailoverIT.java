@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** The manager that leads is killed: whoever needs a manager finds the next one, and data does not need any. */
+/** The manager that leads is killed: servers and clients find the next one, and data does not need any. */
 final class ManagerFailoverIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
  * Far more callers than a shard has places for, all at once: most are refused at first, come back as they are told, and all are
  * served.
  *
- * <p>Feared: refusals that callers get to see although there is time, a write that is acknowledged and missing, a cluster
+ * <p>Guards against: refusals that callers get to see although there is time, a write that is acknowledged and missing, a cluster
  * that stays closed.
  */
 final class OverloadIT {

@@ -17,7 +17,7 @@ enum ServerFile {
     CLOSED_LOG("raft/[^/]+/current/log_\\d+-\\d+"),
     OPEN_LOG("raft/[^/]+/current/log_inprogress_\\d+"),
     TERM_AND_VOTE("raft/[^/]+/current/raft-meta"),
-    PROMISES("raft/[^/]+/promises"),
+    ACK_STATE("raft/[^/]+/promises"),
     CONFIGURATION("raft/[^/]+/current/raft-meta.conf"),
     CONFIGURATION_COPY("raft/[^/]+/configuration"),
     FIRST_VOTERS("raft/[^/]+/first-voters"),

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Servers that share a process share nothing else. Feared: one that must end takes its neighbours with it. */
+/** Servers that share a process share nothing else. Guards against: one that must end takes its neighbours with it. */
 final class ServerHostIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

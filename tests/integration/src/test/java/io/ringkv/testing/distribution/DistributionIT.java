@@ -13,10 +13,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The archive that users download: complete, and its launcher works wherever it is called from. */
+@Tag("system")
 final class DistributionIT {
     private static final Path HOME = Path.of(Objects.requireNonNull(System.getenv("RINGKV_HOME"), "RINGKV_HOME"));
     private static final Path LAUNCHER = HOME.resolve("bin/ringkv");

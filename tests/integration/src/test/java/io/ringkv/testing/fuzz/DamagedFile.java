@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 
-/** A file that is damaged again and again: whoever reads it makes sense of it, or refuses it with a sentence. */
+/** A file that is damaged again and again: its reader parses it or refuses it with a clear error. */
 public final class DamagedFile {
     private static final int ROUNDS = 300;
 

@@ -43,8 +43,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Whatever message a door of a server or manager gets, it answers, or refuses with a code that means something; nobody else
- * notices. Every unary method of every service is called at every door, offered there or not, and now and then one that answers
+ * Whatever message a port of a server or manager gets, it answers, or refuses with a code that means something; nobody else
+ * notices. Every unary method of every service is called at every port, offered there or not, and now and then one that answers
  * with a stream.
  *
  * <p>At the Raft ports those of Ratis are called instead, with messages that may be damaged besides. Ratis answers them as it
@@ -66,14 +66,14 @@ final class PortsFuzzIT {
             AdminGrpc.getServiceDescriptor());
     private static final List<RatisMethod> RATIS = RatisMethod.all();
 
-    private record Door(String name, boolean isRaft, ManagedChannel channel) {}
+    private record Port(String name, boolean isRaft, ManagedChannel channel) {}
 
     @Test
     void answersAnyMessageAndServesOthers() {
         long seed = firstSeed();
-        withCluster(seed, (doors, cluster) -> {
+        withCluster(seed, (ports, cluster) -> {
             for (int round = 0; round < ROUNDS; round++) {
-                callAll(doors, cluster, seed + round);
+                callAll(ports, cluster, seed + round);
             }
         });
     }
@@ -84,9 +84,9 @@ final class PortsFuzzIT {
     void answersAnyMessageForAsLongAsIsWanted() {
         long end = System.nanoTime() + SOAK.toNanos();
         long first = firstSeed();
-        withCluster(first, (doors, cluster) -> {
+        withCluster(first, (ports, cluster) -> {
             for (long seed = first; System.nanoTime() - end < 0; seed++) {
-                callAll(doors, cluster, seed);
+                callAll(ports, cluster, seed);
             }
         });
     }
@@ -96,7 +96,7 @@ final class PortsFuzzIT {
     }
 
     private interface Play {
-        void run(List<Door> doors, ByteString cluster);
+        void run(List<Port> ports, ByteString cluster);
     }
 
     private static void withCluster(long seed, Play play) {
@@ -105,7 +105,7 @@ final class PortsFuzzIT {
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options);
                 EventLoops loops = EventLoops.start(1, "fuzz")) {
             cluster.client().blocking().put(Bytes.utf8("key"), Bytes.utf8("value"));
-            List<Door> doors = new ArrayList<>();
+            List<Port> ports = new ArrayList<>();
             var server = cluster.server("s1");
             var manager = cluster.manager("m1").self();
             for (String address : List.of(
@@ -116,11 +116,11 @@ final class PortsFuzzIT {
                     manager.peerAddress(),
                     manager.raftAddress())) {
                 boolean isRaft = address.equals(server.addresses().raft()) || address.equals(manager.raftAddress());
-                doors.add(new Door(address, isRaft, Channels.open(HostPort.parse(address), loops, loops.group())));
+                ports.add(new Port(address, isRaft, Channels.open(HostPort.parse(address), loops, loops.group())));
             }
-            play.run(doors, IdMessages.toBytes(Objects.requireNonNull(server.clusterId(), "cluster")));
+            play.run(ports, IdMessages.toBytes(Objects.requireNonNull(server.clusterId(), "cluster")));
 
-            doors.forEach(door -> door.channel().shutdownNow());
+            ports.forEach(port -> port.channel().shutdownNow());
             assertThat(server.failure()).as("seeds from %d on", seed).isNotDone();
             assertThat(cluster.client().blocking().get(Bytes.utf8("key")).value())
                     .contains(Bytes.utf8("value"));
@@ -128,14 +128,14 @@ final class PortsFuzzIT {
         }
     }
 
-    private static void callAll(List<Door> doors, ByteString cluster, long seed) {
+    private static void callAll(List<Port> ports, ByteString cluster, long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         // They take the longest.
-        List<Door> raft = doors.stream().filter(Door::isRaft).toList();
+        List<Port> raft = ports.stream().filter(Port::isRaft).toList();
         callRatis(raft.get(random.nextInt(raft.size())), random);
-        callStreaming(doors.get(random.nextInt(doors.size())), random, cluster);
-        for (Door door : doors) {
-            if (door.isRaft()) {
+        callStreaming(ports.get(random.nextInt(ports.size())), random, cluster);
+        for (Port port : ports) {
+            if (port.isRaft()) {
                 continue;
             }
             for (ServiceDescriptor service : SERVICES) {
@@ -145,7 +145,7 @@ final class PortsFuzzIT {
                         boolean orders = method.getFullMethodName()
                                 .equals(AdminGrpc.getChangeMethod().getFullMethodName());
                         ByteString known = orders ? ByteString.copyFrom(new byte[16]) : cluster;
-                        call(door, method, new RandomMessages(random, known), seed);
+                        call(port, method, new RandomMessages(random, known), seed);
                     }
                 }
             }
@@ -153,14 +153,14 @@ final class PortsFuzzIT {
     }
 
     /** What answers with a stream may go on answering: what counts is that the process lives on. */
-    private static void callStreaming(Door door, SplittableRandom random, ByteString cluster) {
+    private static void callStreaming(Port port, SplittableRandom random, ByteString cluster) {
         List<MethodDescriptor<?, ?>> streaming = SERVICES.stream()
                 .<MethodDescriptor<?, ?>>flatMap(service -> service.getMethods().stream())
                 .filter(method -> method.getType() != MethodType.UNARY)
                 .toList();
         MethodDescriptor<?, ?> method = streaming.get(random.nextInt(streaming.size()));
         byte[] message = new RandomMessages(random, cluster).of(inputOf(method)).toByteArray();
-        callRaw(door, method.getFullMethodName(), random.nextBoolean() ? message : Mutations.of(message, random));
+        callRaw(port, method.getFullMethodName(), random.nextBoolean() ? message : Mutations.of(message, random));
     }
 
     private static Descriptor inputOf(MethodDescriptor<?, ?> method) {
@@ -169,16 +169,16 @@ final class PortsFuzzIT {
         return schema.getMethodDescriptor().getInputType();
     }
 
-    private static void callRatis(Door door, SplittableRandom random) {
+    private static void callRatis(Port port, SplittableRandom random) {
         // No group has this id: a proper message to a replica would be believed.
         RandomMessages messages = new RandomMessages(random, ByteString.copyFrom(new byte[16]));
         for (RatisMethod method : RATIS) {
             byte[] message = messages.of(method.input()).toByteArray();
-            callRaw(door, method.name(), random.nextBoolean() ? message : Mutations.of(message, random));
+            callRaw(port, method.name(), random.nextBoolean() ? message : Mutations.of(message, random));
         }
     }
 
-    private static void callRaw(Door door, String method, byte[] message) {
+    private static void callRaw(Port port, String method, byte[] message) {
         // A stream of one message looks the same on its way.
         MethodDescriptor<byte[], byte[]> raw = MethodDescriptor.newBuilder(new RawMarshaller(), new RawMarshaller())
                 .setType(MethodType.UNARY)
@@ -186,7 +186,7 @@ final class PortsFuzzIT {
                 .build();
         try {
             ClientCalls.blockingUnaryCall(
-                    door.channel(),
+                    port.channel(),
                     raw,
                     CallOptions.DEFAULT.withDeadlineAfter(RAW_PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
                     message);
@@ -195,20 +195,20 @@ final class PortsFuzzIT {
         }
     }
 
-    private static void call(Door door, MethodDescriptor<?, ?> method, RandomMessages messages, long seed) {
+    private static void call(Port port, MethodDescriptor<?, ?> method, RandomMessages messages, long seed) {
         byte[] message = messages.of(inputOf(method)).toByteArray();
         MethodDescriptor<byte[], byte[]> raw =
                 method.toBuilder(new RawMarshaller(), new RawMarshaller()).build();
         try {
             ClientCalls.blockingUnaryCall(
-                    door.channel(),
+                    port.channel(),
                     raw,
                     CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
                     message);
         } catch (StatusRuntimeException e) {
             RingKvException refusal = FailureStatus.toException(e);
             assertThat(refusal.code())
-                    .as("%s at %s, seed %d: %s", method.getFullMethodName(), door.name(), seed, refusal)
+                    .as("%s at %s, seed %d: %s", method.getFullMethodName(), port.name(), seed, refusal)
                     .isNotEqualTo(ErrorCode.INTERNAL);
         }
     }

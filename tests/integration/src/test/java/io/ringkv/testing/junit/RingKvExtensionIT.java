@@ -84,7 +84,7 @@ final class RingKvExtensionIT {
         }
     }
 
-    /** The fear: a user's test passes whatever it has recorded. */
+    /** Guards against: a user's test passes whatever it has recorded. */
     @Test
     void failsATestWhoseRecordNoOrderExplains(RingKvClient client, HistoryRecorder recorder) {
         BlockingRingKvClient recorded = recorder.record(client).blocking();

@@ -171,7 +171,7 @@ final class ClusterProcesses implements AutoCloseable {
         }
     }
 
-    /** Kills what runs; the files stay for whoever looks into a failure. */
+    /** Kills what runs; the files stay for diagnosing a failure. */
     @Override
     public void close() {
         killAll();

@@ -39,9 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * What clients see of faults of real processes: nothing but time. One cluster serves all these tests; each leaves it whole.
  *
- * <p>Feared: a call that fails although its time limit was not over; a write that was acknowledged and is lost, or done
+ * <p>Guards against: a call that fails although its timeout was not over; a write that was acknowledged and is lost, or done
  * twice; a read that misses what was acknowledged before it began.
  */
+@Tag("system")
 final class FaultsIT {
     private static final ShardId SHARD = new ShardId(1);
     private static final int ROUNDS = 100;
@@ -95,7 +96,7 @@ final class FaultsIT {
 
     @Test
     @Tag("soak")
-    void aLeaderThatStopsInGoodOrderIsMissedByNobody() throws Exception {
+    void aLeaderThatStopsGracefullyFailsNoCall() throws Exception {
         try (ShardLoad load = ShardLoad.start(client, SHARD, "stop")) {
             awaitRounds(load);
             String leader = leader().label();
@@ -105,7 +106,7 @@ final class FaultsIT {
             cluster.start(leader);
             ClusterProcesses.awaitReady(client);
             load.finish();
-            report("the leader stopped in good order", load);
+            report("the leader stopped gracefully", load);
         }
     }
 
@@ -152,7 +153,6 @@ final class FaultsIT {
     }
 
     @Test
-    @Tag("soak")
     void whatAnImportAcknowledgedSurvivesTheKillOfEveryProcess() throws Exception {
         Path input = root.resolve("generated.jsonl");
         Records.generate(input, 4_000, 1);

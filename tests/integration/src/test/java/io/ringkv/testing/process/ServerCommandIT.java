@@ -9,10 +9,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The command {@code server} as users run it: how it starts, refuses, and ends. */
+@Tag("system")
 final class ServerCommandIT {
     private final List<CommandRun> started = new ArrayList<>();
 

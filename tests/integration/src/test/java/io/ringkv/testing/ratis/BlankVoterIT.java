@@ -90,7 +90,7 @@ class BlankVoterIT {
         assertThat(a.term()).isEqualTo(deposedTerm).isLessThan(c.term());
         assertThat(a.applied("x")).isEqualTo("by a");
         assertThat(c.applied("x")).isEqualTo("by c");
-        // Two logs with different committed entries at one index: what Raft promises never to happen.
+        // Two logs with different committed entries at one index: Raft guarantees that this never happens.
         long both = Math.min(atA.getLogIndex(), atC.getLogIndex());
         assertThat(a.committedEntry(both)).isPresent();
         assertThat(c.committedEntry(both)).isPresent().isNotEqualTo(a.committedEntry(both));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Split brain in bare Ratis 3.3.0 when one request changes two voters (one leaves, one joins), and its absence when one
  * voter changes at a time. Guards the rule of that name: if the first test fails after an upgrade of Ratis, the fault
- * has been mended and the rule may be reconsidered; if the second fails, the rule no longer protects.
+ * has been fixed and the rule may be reconsidered; if the second fails, the rule no longer protects.
  *
  * <p>The cause: every new leader begins its term with the configuration it goes by, and Ratis writes that entry
  * <em>without the previous voters</em> even if the configuration is a joint one ({@code LeaderStateImpl.StartupLogEntry}
@@ -90,7 +90,7 @@ class TwoVotersChangedAtOnceIT {
         cluster.await("both lead at once", () -> a.isReadyLeader() && b.isReadyLeader());
         assertThat(a.applied("x")).isEqualTo("by a");
         assertThat(b.applied("x")).isEqualTo("by b");
-        // Two logs with different committed entries at one index: what Raft promises never to happen.
+        // Two logs with different committed entries at one index: Raft guarantees that this never happens.
         long both = Math.min(atA.getLogIndex(), atB.getLogIndex());
         assertThat(a.committedEntry(both)).isPresent();
         assertThat(b.committedEntry(both)).isPresent().isNotEqualTo(a.committedEntry(both));

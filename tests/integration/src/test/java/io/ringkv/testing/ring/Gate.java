@@ -176,7 +176,7 @@ final class Gate {
         }
     }
 
-    /** Begins to count anew how often leaders change, and how few voters live. */
+    /** Begins to count again how often leaders change, and how few voters live. */
     synchronized void count() {
         leaderChanges = 0;
         elections = 0;

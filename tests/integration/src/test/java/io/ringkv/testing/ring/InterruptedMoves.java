@@ -69,7 +69,7 @@ final class InterruptedMoves implements AutoCloseable {
     private final List<Outcome> outcomes = new ArrayList<>();
 
     InterruptedMoves(Path root, Launcher launcher) {
-        // Nobody is declared DOWN: whoever was killed is back before.
+        // Nobody is declared DOWN: the killed process is back in time.
         ring = TestRing.start(
                 root, launcher, RingShape.of(4, 1, 3, Duration.ofSeconds(60)).with("operation.retry-after", "1s"));
         traffic = new CheckedTraffic(ring.newClient());

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Whoever is killed at whatever step of a move: it ends, and nothing is left behind. */
+/** Whichever process is killed at whichever step of a move, the move ends, and nothing is left behind. */
 final class InterruptedMovesIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     @SuppressWarnings("NullAway.Init") // set by JUnit

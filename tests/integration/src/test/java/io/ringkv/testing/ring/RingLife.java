@@ -112,7 +112,7 @@ final class RingLife implements AutoCloseable {
         return counts;
     }
 
-    /** Servers are killed and declared DOWN, and their replicas made anew elsewhere. */
+    /** Servers are killed and declared DOWN, and their replicas rebuilt elsewhere. */
     void dieAndAreReplaced(String... servers) {
         ring.kill(servers);
         await("them to be DOWN", status -> List.of(servers).stream().allMatch(server -> isDown(status, server)));
@@ -143,7 +143,7 @@ final class RingLife implements AutoCloseable {
                                         .noneMatch(List.of(servers)::contains));
     }
 
-    /** A server comes back with what it had, of which nothing is wanted any more, and is filled anew. */
+    /** A server comes back with what it had, of which nothing is wanted any more, and is filled again. */
     void returnsWithOldData(String server) {
         ring.start(server);
         await(

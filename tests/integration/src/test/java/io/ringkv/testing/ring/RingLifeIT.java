@@ -55,7 +55,7 @@ final class RingLifeIT {
     }
 
     @Test
-    @Tag("soak")
+    @Tag("system")
     void theReplicationFactorChanges() {
         changeReplicationFactor(new EmbeddedLauncher(), DOWN_AFTER);
     }

@@ -178,7 +178,7 @@ final class TestRing implements AutoCloseable {
         return root.resolve(name);
     }
 
-    /** For whoever asks or changes the cluster. */
+    /** The client for queries and administrative changes. */
     RingOperator operator() {
         return operator;
     }
@@ -350,7 +350,7 @@ final class TestRing implements AutoCloseable {
         return member == null || member.isOver();
     }
 
-    /** Kills what runs; the files stay for whoever looks into a failure. */
+    /** Kills what runs; the files stay for diagnosing a failure. */
     @Override
     public void close() {
         if (client != null) {

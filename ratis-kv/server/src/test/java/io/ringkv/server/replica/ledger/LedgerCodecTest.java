@@ -91,7 +91,7 @@ class LedgerCodecTest {
 
     @Test
     void refusesArbitraryBytes() {
-        long seed = new Random().nextLong();
+        long seed = Long.getLong("ringkv.seed", System.nanoTime());
         Random random = new Random(seed);
         for (int i = 0; i < 2_000; i++) {
             byte[] bytes = new byte[random.nextInt(200)];

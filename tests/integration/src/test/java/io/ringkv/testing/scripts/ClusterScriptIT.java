@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code scripts/cluster} starts and waits for, with stand-ins for the processes. */
 @EnabledOnOs(OS.LINUX)
-final class ClusterScriptTest {
+@Tag("system")
+final class ClusterScriptIT {
     /** Processes run until they are killed, except s21. Waiting commands return at once, unless they wait for s21. */
     private static final String LAUNCHER = """
         case "$1 ${3:-}" in

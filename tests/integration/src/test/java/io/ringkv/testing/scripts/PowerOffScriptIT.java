@@ -7,6 +7,7 @@ import io.ringkv.testing.scripts.FreshMachine.Finished;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -14,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a server of {@code scripts/cluster} learns of its host, with stand-ins for processes and disks. */
 @EnabledOnOs(OS.LINUX)
-final class PowerOffScriptTest {
+@Tag("system")
+final class PowerOffScriptIT {
     /** A server writes down its boot id. */
     private static final String LAUNCHER = """
             case "$1" in

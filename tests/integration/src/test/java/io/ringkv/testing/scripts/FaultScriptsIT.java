@@ -15,6 +15,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -24,7 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The scripts of single scenarios and of the suite, with a stand-in for the lab. */
 @EnabledOnOs(OS.LINUX)
-final class FaultScriptsTest {
+@Tag("system")
+final class FaultScriptsIT {
     private static final Path SCRIPTS = SourceTree.path("scripts/faults");
     private static final Pattern NEMESES = Pattern.compile("lab run --workload (\\S+) --nemesis (\\S+) ");
 

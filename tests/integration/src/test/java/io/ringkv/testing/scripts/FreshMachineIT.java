@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -14,7 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The scripts on a machine where nothing is installed yet. */
 @EnabledOnOs(OS.LINUX)
-final class FreshMachineTest {
+@Tag("system")
+final class FreshMachineIT {
     private static final String DEBIAN = "ID=debian\n";
     private static final String UBUNTU_LIKE = "ID=pop\nID_LIKE=\"ubuntu debian\"\n";
     private static final int ROOT = 0;

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -15,7 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Which settings of its environment {@code scripts/cluster} gives to which process, with stand-ins for them. */
 @EnabledOnOs(OS.LINUX)
-final class ClusterSettingsScriptTest {
+@Tag("system")
+final class ClusterSettingsScriptIT {
     /** Processes write down their settings and arguments; the cluster is ready when both have. */
     private static final String LAUNCHER = """
         case "$1" in
