@@ -25,6 +25,11 @@ final class EventQueue {
         return now + skipped;
     }
 
+    /** Milliseconds of idle time that were skipped, not simulated. */
+    long skippedMillis() {
+        return skipped;
+    }
+
     /** How many events have happened. */
     long happened() {
         return happened;

@@ -27,47 +27,60 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ManagerSimulationTest {
 
     private static final PrintStream OUT = new PrintStream(new FileOutputStream(FileDescriptor.out), true);
+    private static final double MILLIS_PER_HOUR = 3_600_000.0;
+
+    /** Virtual time of all clusters of the default run together. Nearly all of it is idle time, which is skipped. */
     private static final int HOURS = 1_000;
+
     private static final int WORLDS = 20;
     private static final int SOAK_FACTOR = 100;
     private static final int SABOTAGED_WORLDS = 60;
     private static final int SABOTAGED_HOURS = 25;
 
     @Test
-    void aThousandHours() {
+    void keepsItsInvariantsInTwentyClusters() {
         live(0, WORLDS);
     }
 
     @Test
     @Tag("soak")
-    void aHundredThousandHours() {
+    void keepsItsInvariantsInTwoThousandClusters() {
         live(1_000, SOAK_FACTOR * WORLDS);
     }
 
     private static void live(long firstSeed, int worlds) {
         Map<OperationKind, Integer> done = new EnumMap<>(OperationKind.class);
         Map<String, Integer> ended = new TreeMap<>();
-        long livedMillis = 0;
+        long simulatedMillis = 0;
+        long skippedMillis = 0;
         long events = 0;
-        double hours = 0;
+        long faults = 0;
+        long operatorActions = 0;
         for (long seed = firstSeed; seed < firstSeed + worlds; seed++) {
             SimulatedCluster cluster = new SimulatedCluster(seed, Sabotage.NONE);
             live(cluster, seed, (double) HOURS / WORLDS);
             cluster.checks.done().forEach((kind, count) -> done.merge(kind, count, Integer::sum));
             cluster.checks.ended().forEach((status, count) -> ended.merge(status, count, Integer::sum));
-            livedMillis += cluster.queue.now();
+            simulatedMillis += cluster.queue.now();
+            skippedMillis += cluster.queue.skippedMillis();
             events += cluster.queue.happened();
-            hours += cluster.queue.elapsedMillis() / 3_600_000.0;
+            faults += cluster.faults.faults();
+            operatorActions += cluster.faults.operatorActions();
         }
         OUT.printf(
                 Locale.ROOT,
-                "simulated: %.0f cluster-hours, %.1f of them lived through, %d events, operations %s, done %s%n",
-                hours,
-                livedMillis / 3_600_000.0,
+                "%d clusters: %.1f hours simulated, %.0f idle hours skipped, %d events, %d faults, %d operator actions;"
+                        + " operations by outcome %s, completed by kind %s%n",
+                worlds,
+                simulatedMillis / MILLIS_PER_HOUR,
+                skippedMillis / MILLIS_PER_HOUR,
                 events,
+                faults,
+                operatorActions,
                 ended,
                 done);
-        assertThat(hours).isGreaterThanOrEqualTo(HOURS * (double) worlds / WORLDS);
+        assertThat((simulatedMillis + skippedMillis) / MILLIS_PER_HOUR)
+                .isGreaterThanOrEqualTo(HOURS * (double) worlds / WORLDS);
         assertThat(ended.keySet()).containsExactly("CANCELLED", "DONE", "FAILED");
         assertThat(done.keySet()).containsExactly(OperationKind.values());
     }

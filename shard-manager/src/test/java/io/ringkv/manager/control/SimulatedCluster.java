@@ -50,6 +50,7 @@ final class SimulatedCluster {
     final SortedMap<Integer, ServerModel> servers = new TreeMap<>();
     final SortedMap<Integer, ShardModel> shards = new TreeMap<>();
     final SimulationChecks checks;
+    final SimulatedFaults faults;
     private final String context;
     private final Sabotage sabotage;
     private final List<String> zones;
@@ -71,6 +72,7 @@ final class SimulatedCluster {
         this.sabotage = sabotage;
         this.random = new Random(seed);
         this.network = new SimulatedNetwork(context, random, queue, BYTES_PER_SECOND);
+        this.faults = new SimulatedFaults(this);
         this.checks = new SimulationChecks(network, servers, shards);
         ControlSettings settings = new ControlSettings(
                 new LivenessLimits(500, 3_000, 10_000), 3, 2_000, 30_000, 5, 100, OperationSettings.USUAL);
@@ -129,11 +131,10 @@ final class SimulatedCluster {
     void live(double hours) {
         place();
         settle();
-        SimulatedFaults troubles = new SimulatedFaults(this);
         while (queue.elapsedMillis() < hours * 3_600_000) {
-            troubles.strike();
+            faults.strike();
             settle();
-            queue.skip((long) (-Math.log(1 - random.nextDouble()) * troubles.quietMillis()));
+            queue.skip((long) (-Math.log(1 - random.nextDouble()) * faults.quietMillis()));
         }
         checkStillness();
     }

@@ -30,8 +30,12 @@ final class SimulatedFaults {
     private static final int WINDOW_MILLIS = 90_000;
     private static final int LONG_MILLIS = 60_000;
     private static final int SHORT_MILLIS = 5_000;
+    private static final int FIRST_OPERATOR_CHOICE = 11;
+    private static final int LAST_OPERATOR_CHOICE = 20;
 
     private final SimulatedCluster cluster;
+    private long faults;
+    private long operatorActions;
 
     SimulatedFaults(SimulatedCluster cluster) {
         this.cluster = cluster;
@@ -40,6 +44,16 @@ final class SimulatedFaults {
     /** How long it is quiet between troubles, on average. */
     long quietMillis() {
         return QUIET_MILLIS;
+    }
+
+    /** How many faults were drawn. Some have no effect, such as the crash of a server that is already down. */
+    long faults() {
+        return faults;
+    }
+
+    /** How many operator actions were drawn, including those that the manager refused. */
+    long operatorActions() {
+        return operatorActions;
     }
 
     private int random(int bound) {
@@ -63,7 +77,13 @@ final class SimulatedFaults {
 
     private void any() {
         ServerModel server = anyServer();
-        switch (random(26)) {
+        int choice = random(26);
+        if (choice >= FIRST_OPERATOR_CHOICE && choice <= LAST_OPERATOR_CHOICE) {
+            operatorActions++;
+        } else {
+            faults++;
+        }
+        switch (choice) {
             case 0, 1, 2, 3 -> crash(server);
             case 4, 5 -> pause(server);
             case 6 -> {
