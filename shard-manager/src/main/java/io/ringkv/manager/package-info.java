@@ -1,2 +1,2 @@
-/** The shard manager: who owns which part of the ring, and what to do when that must change. */
+/** The shard manager, which assigns the ring's shards to servers and carries out changes of that assignment. */
 package io.ringkv.manager;

@@ -35,16 +35,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the cluster, once: the one deliberate act by which its identity comes into being.
+ * Creates the cluster and its identity, exactly once, at an operator's request.
  *
- * <p>Any member may be asked; the one with the lowest client address coordinates, so that two requests at a time cannot make
- * two clusters. It asks all members who they are, mints cluster id and group id and stores both before it tells anybody,
- * then has all others join. The group elects a leader, which creates nothing yet: a majority may have joined while another
- * founder has promised itself to another list, and two clusters would come to be. Only when every founder has joined they are
- * told so, and whoever leads logs the creation. A repetition after a crash finds the stored ids and goes on with them.
+ * <p>Any initial member accepts the request. The member with the lowest client address coordinates, so that two
+ * concurrent requests cannot create two clusters. It identifies all members, generates the cluster id and the group id,
+ * stores both, and only then asks the others to join. The group elects a leader, which does not create the cluster yet:
+ * a majority may have joined while another member has committed itself to a different list of managers, which would
+ * result in two clusters. Once every initial member has joined, the coordinator notifies them all and the leader logs
+ * the creation. A retry after a crash reuses the stored ids.
  *
- * <p>Threading: requests are taken by any thread and worked on one after the other by a thread of their own, since they wait
- * for disk, Raft and others.
+ * <p>Threading: any thread may submit requests. A dedicated thread handles them one at a time, because they block on
+ * the disk, Raft and other managers.
  */
 public final class Bootstrap {
 
@@ -52,8 +53,9 @@ public final class Bootstrap {
     private static final long CREATION_TIMEOUT_MILLIS = 20_000;
 
     private static final String OTHER_LIST =
-            "Use that cluster (ringkv status). If it was never created, as two lists of managers overlapped or its bootstrap was"
-                    + " interrupted, start all managers that were to found it with empty data directories, and bootstrap again";
+            "Use that cluster (see ringkv status). If it was never created, because two lists of"
+                    + " managers overlapped or its bootstrap was interrupted, restart all of its initial"
+                    + " managers with empty data directories and run the bootstrap again";
 
     private final Membership membership;
     private final Supplier<ManagerRecord> self;
@@ -66,14 +68,14 @@ public final class Bootstrap {
     private final ExecutorService worker;
 
     /**
-     * A desk for requests.
+     * Creates the handler.
      *
      * @param self this member as others reach it; its label may be a placeholder
      * @param state what the log holds so far
-     * @param leader who leads, as far as is known here
+     * @param leader the current leader, as far as this member knows
      * @param created completes when the log holds a cluster
-     * @param clusters mints a cluster id
-     * @param groups mints a group id
+     * @param clusters generates a cluster id
+     * @param groups generates a group id
      * @param worker one thread with a bounded queue
      */
     public Bootstrap(
@@ -97,26 +99,29 @@ public final class Bootstrap {
         this.worker = worker;
     }
 
-    /** A request from outside, or passed on by another member. */
+    /** Handles a bootstrap request from an operator, or one forwarded by another member. */
     public CompletionStage<BootstrapReply> bootstrap(BootstrapRequest request) {
         return onWorker(() -> begin(request)).thenCompose(step -> step);
     }
 
-    /** A request of the coordinating member. */
+    /** Handles a join request from the coordinating member. */
     public CompletionStage<ManagerJoinReply> join(ManagerJoinRequest request) {
         return onWorker(() -> {
-            BootstrapRecord founding = founding(request);
+            BootstrapRecord bootstrapRecord = bootstrapRecord(request);
             if (request.getComplete()) {
-                membership.complete(founding);
+                membership.complete(bootstrapRecord);
             } else {
-                membership.join(founding);
+                membership.join(bootstrapRecord);
             }
             return ManagerJoinReply.getDefaultInstance();
         });
     }
 
-    /** A manager promises itself to one list of founders only, whether their cluster has been created yet or not. */
-    static RingKvException promisedElsewhere(String sentence) {
+    /**
+     * The refusal of a manager that has committed to another list of initial members, whether or not that cluster
+     * exists yet.
+     */
+    static RingKvException alreadyBootstrapped(String sentence) {
         return RingKvException.builder(ErrorCode.ALREADY_BOOTSTRAPPED)
                 .sentence(sentence)
                 .advice(OTHER_LIST)
@@ -127,15 +132,15 @@ public final class Bootstrap {
         try {
             return CompletableFuture.supplyAsync(work, worker);
         } catch (RejectedExecutionException e) {
-            return CompletableFuture.failedFuture(
-                    new RingKvException(ErrorCode.OVERLOADED, "Other requests to create the cluster are under way", e));
+            return CompletableFuture.failedFuture(new RingKvException(
+                    ErrorCode.OVERLOADED, "Other requests to create the cluster are in progress", e));
         }
     }
 
-    private BootstrapRecord founding(ManagerJoinRequest request) {
-        BootstrapRecord founding;
+    private BootstrapRecord bootstrapRecord(ManagerJoinRequest request) {
+        BootstrapRecord bootstrapRecord;
         try {
-            founding = new BootstrapRecord(
+            bootstrapRecord = new BootstrapRecord(
                     IdMessages.clusterId(request.getClusterId()),
                     IdMessages.groupId(request.getGroupId()),
                     request.getManagersList().stream()
@@ -146,16 +151,17 @@ public final class Bootstrap {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The request to join is not valid", e);
         }
         ManagerRecord own = self.get();
-        boolean isMeant = founding.managers().stream().anyMatch(manager -> isSameProcess(manager, own));
+        boolean isMeant = bootstrapRecord.managers().stream().anyMatch(manager -> isSameProcess(manager, own));
         if (!isMeant) {
             throw new RingKvException(
                     ErrorCode.WRONG_SERVER,
-                    "Manager " + own.id() + " at " + own.clientAddress() + " is not among those that shall join");
+                    "Manager " + own.id() + " at " + own.clientAddress()
+                            + " is not one of the managers in the join request");
         }
-        return founding;
+        return bootstrapRecord;
     }
 
-    /** Labels aside. */
+    /** Compares everything except the labels. */
     private static boolean isSameProcess(ManagerRecord one, ManagerRecord other) {
         return one.id().equals(other.id())
                 && one.clientAddress().equals(other.clientAddress())
@@ -167,13 +173,13 @@ public final class Bootstrap {
         BootstrapSpec wanted = BootstrapSpec.of(request);
         ClusterState present = state.get();
         if (present.exists()) {
-            BootstrapRecord founding = present.requireFounding();
-            wanted.checkAgainst(founding, identify(unknownAddresses(wanted, founding)));
+            BootstrapRecord bootstrapRecord = present.requireBootstrapRecord();
+            wanted.checkAgainst(bootstrapRecord, identify(unknownAddresses(wanted, bootstrapRecord)));
             return CompletableFuture.completedFuture(
-                    reply(founding, present.managers().members(), false));
+                    reply(bootstrapRecord, present.managers().members(), false));
         }
         ManagerRecord leading = leader.get();
-        if (membership.cameLater() && leading != null) {
+        if (membership.joinedLater() && leading != null) {
             return peers.bootstrap(HostPort.parse(leading.clientAddress()), request);
         }
         List<FoundMember> members = identify(wanted.addresses());
@@ -182,7 +188,7 @@ public final class Bootstrap {
                 .noneMatch(member -> member.record().id().equals(self.get().id()))) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
-                    "The manager that was asked, at " + self.get().clientAddress() + ", is not among "
+                    "The manager that received the request, at " + self.get().clientAddress() + ", is not among "
                             + wanted.addresses());
         }
         if (!lowest.id().equals(self.get().id())) {
@@ -191,70 +197,74 @@ public final class Bootstrap {
         return CompletableFuture.completedFuture(coordinate(wanted, members));
     }
 
-    private static List<HostPort> unknownAddresses(BootstrapSpec wanted, BootstrapRecord founding) {
-        List<String> known =
-                founding.managers().stream().map(ManagerRecord::clientAddress).toList();
+    private static List<HostPort> unknownAddresses(BootstrapSpec wanted, BootstrapRecord bootstrapRecord) {
+        List<String> known = bootstrapRecord.managers().stream()
+                .map(ManagerRecord::clientAddress)
+                .toList();
         return wanted.addresses().stream()
                 .filter(address -> !known.contains(address.toString()))
                 .toList();
     }
 
-    /** Asks who answers at each address; lowest client address first. */
+    /** Identifies the manager at each address, and sorts them by client address. */
     private List<FoundMember> identify(List<HostPort> addresses) {
         Map<HostPort, CompletableFuture<FoundMember>> calls = new LinkedHashMap<>();
         for (HostPort address : addresses) {
             calls.put(address, peers.identify(address).thenApply(answer -> FoundMember.of(address, answer)));
         }
         List<FoundMember> found = new ArrayList<>();
-        calls.forEach((address, call) -> found.add(ManagerPeers.await(call, "asking who is at " + address)));
+        calls.forEach((address, call) -> found.add(ManagerPeers.await(call, "identifying the process at " + address)));
         return FoundMember.lowestFirst(found);
     }
 
     private BootstrapReply coordinate(BootstrapSpec wanted, List<FoundMember> members) {
         boolean[] minted = {false};
-        BootstrapRecord before = membership.founding();
+        BootstrapRecord before = membership.bootstrapRecord();
         FoundMember.checkFree(members, before);
-        BootstrapRecord founding = membership.found(() -> {
+        BootstrapRecord bootstrapRecord = membership.found(() -> {
             minted[0] = true;
             return new BootstrapRecord(clusters.get(), groups.get(), FoundMember.labelled(members), wanted.settings());
         });
-        wanted.checkAgainst(founding, members);
+        wanted.checkAgainst(bootstrapRecord, members);
         ManagerJoinRequest.Builder join = ManagerJoinRequest.newBuilder()
-                .setClusterId(IdMessages.toBytes(founding.cluster()))
-                .setGroupId(IdMessages.toBytes(founding.managerGroup()))
-                .setSettings(StateMessages.toMessage(founding.settings()));
-        founding.managers().forEach(manager -> join.addManagers(ShardMapMessages.toMessage(manager)));
-        joinOthers(founding, join.build());
-        complete(founding, join.setComplete(true).build());
+                .setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
+                .setGroupId(IdMessages.toBytes(bootstrapRecord.managerGroup()))
+                .setSettings(StateMessages.toMessage(bootstrapRecord.settings()));
+        bootstrapRecord.managers().forEach(manager -> join.addManagers(ShardMapMessages.toMessage(manager)));
+        joinOthers(bootstrapRecord, join.build());
+        complete(bootstrapRecord, join.setComplete(true).build());
         awaitCreation();
-        return reply(founding, founding.managers(), minted[0]);
+        return reply(bootstrapRecord, bootstrapRecord.managers(), minted[0]);
     }
 
-    /** Returns when every other founder has promised itself to this cluster, and fails if one has not. */
-    private void joinOthers(BootstrapRecord founding, ManagerJoinRequest request) {
-        callOthers(founding, request).forEach((address, call) -> {
-            ManagerJoinReply unused = ManagerPeers.await(call, "having " + address + " join");
+    /** Returns when every other initial member has committed to this cluster, and fails if one has not. */
+    private void joinOthers(BootstrapRecord bootstrapRecord, ManagerJoinRequest request) {
+        callOthers(bootstrapRecord, request).forEach((address, call) -> {
+            ManagerJoinReply unused = ManagerPeers.await(call, "asking " + address + " to join");
         });
     }
 
-    /** Tells all founders that the cluster may be created. One that does not hear it learns of the cluster from its log. */
-    private void complete(BootstrapRecord founding, ManagerJoinRequest request) {
-        Map<String, CompletableFuture<ManagerJoinReply>> calls = callOthers(founding, request);
-        membership.complete(founding);
+    /**
+     * Notifies all initial members that the cluster may be created. A member that misses this learns it from its log.
+     */
+    private void complete(BootstrapRecord bootstrapRecord, ManagerJoinRequest request) {
+        Map<String, CompletableFuture<ManagerJoinReply>> calls = callOthers(bootstrapRecord, request);
+        membership.complete(bootstrapRecord);
         calls.forEach((address, call) -> {
             try {
-                ManagerJoinReply unused = ManagerPeers.await(call, "telling " + address + " that all have joined");
+                ManagerJoinReply unused =
+                        ManagerPeers.await(call, "telling " + address + " that all initial members have joined");
             } catch (RingKvException e) {
-                LOG.warn("event=founder-not-told address={} reason=\"{}\"", address, e.getMessage());
+                LOG.warn("event=initial-member-not-notified address={} reason=\"{}\"", address, e.getMessage());
             }
         });
     }
 
     private Map<String, CompletableFuture<ManagerJoinReply>> callOthers(
-            BootstrapRecord founding, ManagerJoinRequest request) {
+            BootstrapRecord bootstrapRecord, ManagerJoinRequest request) {
         ManagerId own = self.get().id();
         Map<String, CompletableFuture<ManagerJoinReply>> calls = new LinkedHashMap<>();
-        for (ManagerRecord manager : founding.managers()) {
+        for (ManagerRecord manager : bootstrapRecord.managers()) {
             if (!manager.id().equals(own)) {
                 calls.put(manager.clientAddress(), peers.join(HostPort.parse(manager.clientAddress()), request));
             }
@@ -267,7 +277,8 @@ public final class Bootstrap {
             created.get(CREATION_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new RingKvException(ErrorCode.SHUTTING_DOWN, "Interrupted while the cluster was created", e);
+            throw new RingKvException(
+                    ErrorCode.SHUTTING_DOWN, "Interrupted while waiting for the cluster to be created", e);
         } catch (ExecutionException | TimeoutException e) {
             throw new RingKvException(
                     ErrorCode.MANAGER_UNAVAILABLE,
@@ -276,10 +287,10 @@ public final class Bootstrap {
         }
     }
 
-    private static BootstrapReply reply(BootstrapRecord founding, List<ManagerRecord> members, boolean isNew) {
-        ClusterSettings settings = founding.settings();
+    private static BootstrapReply reply(BootstrapRecord bootstrapRecord, List<ManagerRecord> members, boolean isNew) {
+        ClusterSettings settings = bootstrapRecord.settings();
         BootstrapReply.Builder reply = BootstrapReply.newBuilder()
-                .setClusterId(IdMessages.toBytes(founding.cluster()))
+                .setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
                 .setCreated(isNew)
                 .setSettings(StateMessages.toMessage(settings));
         members.forEach(manager -> reply.addManagers(ShardMapMessages.toMessage(manager)));

@@ -14,11 +14,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What an operator asks for.
+ * The cluster that an operator asked to create.
  *
  * @param addresses client addresses of the members, each once
- * @param settings complete
- * @param given as they came: 0 where nothing was said
+ * @param settings with defaults filled in
+ * @param given the settings as received: 0 where none was given
  */
 record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ringkv.rpc.ClusterSettings given) {
 
@@ -41,39 +41,39 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
                     ClusterSettings.of(given.getExpectedServers(), given.getShards(), given.getReplicationFactor());
             return new BootstrapSpec(addresses, settings, given);
         } catch (IllegalArgumentException e) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Such a cluster cannot be created", e);
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The requested cluster settings are not valid", e);
         }
     }
 
     /**
-     * Checks that a cluster that exists, or has begun to, is the one that is wanted: the same members, and the same settings
-     * as far as any were named.
+     * Checks that an existing or partly created cluster is the requested one: it has the same members, and the same
+     * value for every setting that was given.
      *
-     * @param identified who was found at those addresses that are not the founding's own
+     * @param identified the managers found at addresses that are not in the bootstrap record
      */
-    void checkAgainst(BootstrapRecord founding, List<FoundMember> identified) {
+    void checkAgainst(BootstrapRecord bootstrapRecord, List<FoundMember> identified) {
         Set<ManagerId> wanted = new TreeSet<>();
         identified.forEach(member -> wanted.add(member.record().id()));
-        for (ManagerRecord manager : founding.managers()) {
+        for (ManagerRecord manager : bootstrapRecord.managers()) {
             if (addresses.contains(HostPort.parse(manager.clientAddress()))) {
                 wanted.add(manager.id());
             }
         }
         Set<ManagerId> present = new TreeSet<>();
-        founding.managers().forEach(manager -> present.add(manager.id()));
+        bootstrapRecord.managers().forEach(manager -> present.add(manager.id()));
         if (!wanted.equals(present)) {
             throw exists(
-                    founding,
+                    bootstrapRecord,
                     "members "
-                            + founding.managers().stream()
+                            + bootstrapRecord.managers().stream()
                                     .map(ManagerRecord::clientAddress)
                                     .toList());
         }
-        ClusterSettings settled = founding.settings();
+        ClusterSettings settled = bootstrapRecord.settings();
         if (differs(given.getExpectedServers(), settled.expectedServers())
                 || differs(given.getShards(), settled.shards())
                 || differs(given.getReplicationFactor(), settled.replicationFactor())) {
-            throw exists(founding, settled.toString());
+            throw exists(bootstrapRecord, settled.toString());
         }
     }
 
@@ -81,8 +81,8 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
         return wanted != 0 && wanted != settled;
     }
 
-    private static RingKvException exists(BootstrapRecord founding, String with) {
-        return Bootstrap.promisedElsewhere(
-                "These managers belong to cluster " + founding.cluster() + " already, with " + with);
+    private static RingKvException exists(BootstrapRecord bootstrapRecord, String with) {
+        return Bootstrap.alreadyBootstrapped(
+                "These managers already belong to cluster " + bootstrapRecord.cluster() + ", with " + with);
     }
 }

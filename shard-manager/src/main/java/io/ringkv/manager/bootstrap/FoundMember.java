@@ -18,9 +18,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager that answered at an address.
+ * A manager that answered an identify request during bootstrap.
  *
- * @param record what it says of itself; its label may be a placeholder
+ * @param record how it describes itself; its label may be a placeholder
  * @param isLabelled whether the label was chosen by its operator
  * @param cluster the cluster it belongs to, null if none
  */
@@ -33,10 +33,10 @@ record FoundMember(
         Objects.requireNonNull(record, "record");
     }
 
-    /** Reads the answer of whoever is at an address; throws {@code INVALID_ARGUMENT} if that is no manager. */
+    /** Reads the reply of the process at an address; throws {@code INVALID_ARGUMENT} if it is not a manager. */
     static FoundMember of(HostPort address, ProcessIdentity answer) {
         if (!answer.hasManager()) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "At " + address + " is no manager");
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The process at " + address + " is not a manager");
         }
         boolean isLabelled = !answer.getManager().getLabel().isEmpty();
         io.ringkv.rpc.ManagerRecord record = isLabelled
@@ -60,16 +60,16 @@ record FoundMember(
     }
 
     /**
-     * Refuses members that belong to another cluster than the one that is being founded.
+     * Refuses members that belong to a cluster other than the one being created.
      *
-     * @param founding of the coordinating member, null if it has none yet
+     * @param bootstrapRecord of the coordinating member, null if it has none yet
      */
-    static void checkFree(List<FoundMember> members, @Nullable BootstrapRecord founding) {
+    static void checkFree(List<FoundMember> members, @Nullable BootstrapRecord bootstrapRecord) {
         for (FoundMember member : members) {
             ClusterId cluster = member.cluster();
-            if (cluster != null && (founding == null || !cluster.equals(founding.cluster()))) {
-                throw Bootstrap.promisedElsewhere("The manager at "
-                        + member.record().clientAddress() + " belongs to cluster " + cluster + " already");
+            if (cluster != null && (bootstrapRecord == null || !cluster.equals(bootstrapRecord.cluster()))) {
+                throw Bootstrap.alreadyBootstrapped(
+                        "The manager at " + member.record().clientAddress() + " already belongs to cluster " + cluster);
             }
         }
     }

@@ -14,8 +14,8 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 
 /**
- * Makes this manager ready to become a member of a group that exists, as the leader asks. Requests are worked on one after
- * the other by a thread of their own, since they wait for the disk and for Raft; may be given by any thread.
+ * Prepares this manager to join an existing group, at the leader's request. Any thread may submit requests; a dedicated
+ * thread handles them one at a time, because they block on the disk and Raft.
  */
 public final class JoinPreparation {
 
@@ -24,7 +24,7 @@ public final class JoinPreparation {
     private final Executor worker;
 
     /**
-     * A desk for requests.
+     * Creates the handler.
      *
      * @param onPrepared is told the client addresses of the members
      * @param worker one thread with a bounded queue
@@ -35,13 +35,13 @@ public final class JoinPreparation {
         this.worker = worker;
     }
 
-    /** A request of the leader. */
+    /** Handles a request from the leader. */
     public CompletionStage<PrepareMemberReply> prepare(PrepareMemberRequest request) {
         try {
             return CompletableFuture.supplyAsync(() -> carryOut(request), worker);
         } catch (RejectedExecutionException e) {
             return CompletableFuture.failedFuture(
-                    new RingKvException(ErrorCode.OVERLOADED, "Other requests to this manager are under way", e));
+                    new RingKvException(ErrorCode.OVERLOADED, "Other requests to this manager are in progress", e));
         }
     }
 

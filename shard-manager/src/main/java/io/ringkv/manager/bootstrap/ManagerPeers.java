@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 
-/** Calls to the client doors of other managers. Safe for use by any thread. */
+/** Makes bootstrap calls to the client ports of other managers. Thread-safe. */
 final class ManagerPeers {
 
     private static final long IDENTIFY_TIMEOUT_MILLIS = 3_000;

@@ -16,14 +16,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ties this process to its manager group: what is promised to others is on disk before it is promised.
+ * Ties this process to its manager group, and makes each commitment durable before other managers learn of it.
  *
- * <p>The order: the founding is stored; an empty log is made, complete or not at all; that there is one is stored; the group
- * is opened, and votes. If the process dies in between, the next start goes on. Once it is stored that there was a log, its
- * absence means that the log, and with it the votes this member gave, were lost: then it may not take part any more. A
- * manager that comes later does the same with a log that knows no voters and obeys no leader below a term floor.
+ * <p>The steps are: store the bootstrap record; create an empty log atomically; record that the log exists; open the
+ * group, which may then vote. If the process dies in between, the next start continues. Once the log is recorded as
+ * existing, a missing log means that this member has lost its votes, and it must not take part any more. A manager that
+ * joins later follows the same steps, with a log that has no voters and rejects leaders below a term floor.
  *
- * <p>Safe for use by any thread; waits for the disk and for Raft.
+ * <p>Thread-safe; blocks on the disk and on Raft.
  */
 public final class Membership {
 
@@ -38,8 +38,8 @@ public final class Membership {
      * The membership kept in a directory.
      *
      * @param marker tells how the last run ended
-     * @param onComplete is told the founding once every founder has promised to be part of it
-     * @param onGone is told when this member gives itself up
+     * @param onComplete receives the bootstrap record once every initial member has joined
+     * @param onGone is called when this member gives up its membership
      */
     public Membership(
             DataDirectory<ManagerIdentity> directory,
@@ -54,14 +54,14 @@ public final class Membership {
         this.onGone = onGone;
     }
 
-    /** The founding this member has promised to be part of; null before, and of one that came later. */
-    public synchronized @Nullable BootstrapRecord founding() {
-        return directory.identity().founding();
+    /** The bootstrap record that this member has committed to; null before bootstrap, and if it joined later. */
+    public synchronized @Nullable BootstrapRecord bootstrapRecord() {
+        return directory.identity().bootstrapRecord();
     }
 
-    /** Whether this manager belongs to a cluster that it did not found. */
-    public synchronized boolean cameLater() {
-        return directory.identity().standing() != null;
+    /** Whether this manager joined its cluster after the bootstrap. */
+    public synchronized boolean joinedLater() {
+        return directory.identity().joinRecord() != null;
     }
 
     /**
@@ -71,93 +71,94 @@ public final class Membership {
      */
     public synchronized void resume() {
         ManagerIdentity identity = directory.identity();
-        // One that came later promised nothing before it had a log: it is prepared anew.
-        if (identity.founding() != null || identity.isMember()) {
+        // A manager that joined later has committed to nothing until it has a log: the leader prepares it again.
+        if (identity.bootstrapRecord() != null || identity.isMember()) {
             open();
         }
     }
 
     /**
-     * Becomes a founding member. Idempotent for the same cluster.
+     * Becomes an initial member. Idempotent for the same cluster.
      *
-     * @param minted makes the founding if there is none yet
-     * @return the founding that counts
+     * @param minted creates the bootstrap record if there is none yet
+     * @return the bootstrap record in effect
      * @throws RingKvException {@code ALREADY_BOOTSTRAPPED} if this member belongs to another cluster
      */
     public synchronized BootstrapRecord found(Supplier<BootstrapRecord> minted) {
         ManagerIdentity identity = directory.identity();
-        BootstrapRecord present = identity.founding();
+        BootstrapRecord present = identity.bootstrapRecord();
         if (present == null) {
-            if (identity.standing() != null) {
-                throw Bootstrap.promisedElsewhere(
-                        "Manager " + identity.id() + " belongs to cluster " + identity.cluster() + " already");
+            if (identity.joinRecord() != null) {
+                throw Bootstrap.alreadyBootstrapped(
+                        "Manager " + identity.id() + " already belongs to cluster " + identity.cluster());
             }
             present = minted.get();
-            directory.store(identity.withFounding(present));
+            directory.store(identity.withBootstrapRecord(present));
         }
         open();
         return present;
     }
 
     /**
-     * Becomes a founding member of this cluster. Idempotent.
+     * Becomes an initial member of this cluster. Idempotent.
      *
      * @throws RingKvException {@code ALREADY_BOOTSTRAPPED} if this member belongs to another cluster
      */
-    public synchronized void join(BootstrapRecord founding) {
-        BootstrapRecord present = directory.identity().founding();
-        if (present != null && !present.equals(founding)) {
-            throw Bootstrap.promisedElsewhere("Manager " + directory.identity().id() + " belongs to cluster "
-                    + present.cluster() + " and cannot join " + founding.cluster());
+    public synchronized void join(BootstrapRecord bootstrapRecord) {
+        BootstrapRecord present = directory.identity().bootstrapRecord();
+        if (present != null && !present.equals(bootstrapRecord)) {
+            throw Bootstrap.alreadyBootstrapped(
+                    "Manager " + directory.identity().id() + " belongs to cluster " + present.cluster()
+                            + " and cannot join " + bootstrapRecord.cluster());
         }
-        found(() -> founding);
+        found(() -> bootstrapRecord);
     }
 
     /**
-     * Every founder has joined: this one may create the cluster if it leads. That is not kept for the next run, in which the log
-     * holds the cluster, or else the bootstrap has to be repeated.
+     * Notes that every initial member has joined, so this one may create the cluster if it leads. This is not
+     * persisted: after a restart either the log holds the cluster, or the bootstrap has to be repeated.
      */
-    public synchronized void complete(BootstrapRecord founding) {
-        join(founding);
-        onComplete.accept(founding);
+    public synchronized void complete(BootstrapRecord bootstrapRecord) {
+        join(bootstrapRecord);
+        onComplete.accept(bootstrapRecord);
     }
 
-    /** This manager is known to its cluster by this record. */
-    public synchronized void standsBy(ClusterId cluster, ManagerRecord record) {
+    /** Stores the record under which the cluster has registered this manager. */
+    public synchronized void storeRegistration(ClusterId cluster, ManagerRecord record) {
         ManagerIdentity identity = directory.identity();
-        if (identity.founding() != null || identity.isGone()) {
+        if (identity.bootstrapRecord() != null || identity.isGone()) {
             return;
         }
-        JoinRecord standing = identity.standing();
-        directory.store(identity.withStanding(
-                standing == null ? new JoinRecord(cluster, null, record, 0) : standing.with(record)));
+        JoinRecord joinRecord = identity.joinRecord();
+        directory.store(identity.withJoinRecord(
+                joinRecord == null ? new JoinRecord(cluster, null, record, 0) : joinRecord.with(record)));
     }
 
-    /** This manager is no member any more, and will never be one again under its id. */
+    /** Records that this manager is no longer a member, and can never be one again under its id. */
     public synchronized void isGone() {
         directory.store(directory.identity().asGone());
     }
 
     /**
-     * Makes an empty log of the group for this manager, which is to become a member, and opens it: from then on the leader
-     * may make it a voter at any moment. So it comes back with this log or not at all; never blank.
+     * Creates and opens an empty log for this manager, which is about to become a member. From then on the leader may
+     * make it a voter at any moment, so it must restart with this log or not at all.
      *
      * @param cluster the caller's
      * @param record the manager that is meant
-     * @param change number of the change; one that is overtaken is refused
-     * @param termFloor the log obeys no leader below; at most the term of the present one
+     * @param change number of the membership change; a superseded one is refused
+     * @param termFloor the log rejects leaders below this term; at most the term of the current leader
      * @return the term of the log
-     * @throws RingKvException {@code WRONG_CLUSTER}, {@code WRONG_SERVER}, {@code SAFETY_REFUSED}, {@code
-     *     STALE_INSTRUCTION}; {@code DATA_DIRECTORY_UNREADABLE} if it had a log and has lost it
+     * @throws RingKvException {@code WRONG_CLUSTER}, {@code WRONG_SERVER}, {@code SAFETY_REFUSED},
+     *     {@code STALE_INSTRUCTION}; {@code DATA_DIRECTORY_UNREADABLE} if it had a log and has lost it
      */
     public synchronized long prepare(
             ClusterId cluster, GroupId group, ManagerRecord record, long change, long termFloor) {
         ManagerIdentity identity = directory.identity();
         checkMeant(identity, cluster, record, change);
-        JoinRecord present = identity.standing();
-        JoinRecord standing =
+        JoinRecord present = identity.joinRecord();
+        JoinRecord joinRecord =
                 (present == null ? new JoinRecord(cluster, null, record, 0) : present).prepared(group, record, change);
-        directory.store(identity.withStanding(standing));
+        directory.store(identity.withJoinRecord(joinRecord));
         if (!identity.isMember()) {
             raft.makeJoiningLog(group, termFloor);
         }
@@ -175,16 +176,16 @@ public final class Membership {
             throw new RingKvException(
                     ErrorCode.WRONG_SERVER, "This is manager " + identity.id() + ", not " + record.id());
         }
-        if (identity.founding() != null || identity.isGone()) {
+        if (identity.bootstrapRecord() != null || identity.isGone()) {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
-                    "Manager " + identity.id() + " has been a member before and cannot become one under the same id");
+                    "Manager " + identity.id() + " has been a member before and cannot rejoin under the same id");
         }
         if (change < identity.preparedBy()) {
             throw new RingKvException(
                     ErrorCode.STALE_INSTRUCTION,
-                    "Manager " + identity.id() + " was prepared for change " + identity.preparedBy()
-                            + " already, and is asked for " + change);
+                    "Manager " + identity.id() + " was already prepared for change " + identity.preparedBy()
+                            + ", but the request is for the earlier change " + change);
         }
     }
 
@@ -194,33 +195,34 @@ public final class Membership {
         if (isOpen || group == null) {
             return;
         }
-        BootstrapRecord founding = identity.founding();
+        BootstrapRecord bootstrapRecord = identity.bootstrapRecord();
         boolean hasLog = raft.hasLog(group);
         if (identity.isMember() && !hasLog) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                     .sentence("The log of this manager is missing from " + directory.path())
-                    .reason("Without it the member has forgotten its votes and could help to elect a second leader")
-                    .advice("Restore the directory as it was, or give this manager up: the others go on without it, and"
-                            + " another one can take its place (ringkv manager --join ENDPOINTS)")
+                    .reason(
+                            "Without its log the member has no record of its votes and could help to elect a second leader")
+                    .advice("Restore the directory, or retire this manager: the other managers continue without"
+                            + " it, and a new one can replace it (ringkv manager --join ENDPOINTS)")
                     .build();
         }
-        if (!hasLog && founding != null) {
-            raft.makeLog(group, founding.managers());
+        if (!hasLog && bootstrapRecord != null) {
+            raft.makeLog(group, bootstrapRecord.managers());
         }
         if (!identity.isMember()) {
             directory.store(identity.asMember());
         }
         if (marker.isAfterDisorder()) {
             if (!raft.isVoter(group)) {
-                // It may have voted all the same, and cannot raise its term: the leader that lets it in could not reach
-                // it then.
+                // It may have voted nevertheless, and cannot raise its term: the leader that is adding it could then
+                // not reach it.
                 isGone();
                 onGone.run();
                 return;
             }
             raft.forgetVotes(group);
         }
-        // Before the first vote of this run, and after what the last run may have forgotten has been dealt with.
+        // Before the first vote of this run, and after handling any vote that the last run may have lost.
         marker.begin();
         raft.open(group);
         isOpen = true;

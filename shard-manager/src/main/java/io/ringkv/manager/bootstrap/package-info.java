@@ -1,4 +1,4 @@
-/** How a cluster and its manager group come into being, once. */
+/** Creates a cluster and its manager group, and prepares managers that join later. */
 @NullMarked
 package io.ringkv.manager.bootstrap;
 

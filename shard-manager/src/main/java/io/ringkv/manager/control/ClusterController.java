@@ -45,13 +45,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this manager does while it leads, in one term: holds what servers report, judges their silence, proposes what
- * follows, and says what each server is to do. Everything it holds is soft and dies with the term.
+ * Runs the leading manager's control loops for one term: caches heartbeats, detects failed servers, proposes the
+ * resulting commands, and computes each server's instructions. All of its state is soft and is discarded when the term
+ * ends.
  *
- * <p>It acts only while no server has seen a ring epoch above its own: otherwise its log is not the newest of this cluster,
- * and whatever it decided could destroy what a later one has made.
+ * <p>It acts only while no server has seen a ring epoch above its own. Otherwise its log is not the cluster's latest,
+ * and its decisions could destroy what a later log has created.
  *
- * <p>Belongs to the control thread.
+ * <p>Confined to the control thread.
  */
 public final class ClusterController {
 
@@ -63,20 +64,20 @@ public final class ClusterController {
     private final ShardMapPublisher maps;
     private final Supplier<GroupId> groups;
 
-    private final HeartbeatCache fleet = new HeartbeatCache();
-    private final ShardObserver sightings;
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
+    private final ShardObserver observer;
     private final ServerStateController watch;
     private final LivenessDetector detector;
     private final FirstLeaders firstLeaders;
     private final CatchUpTracker catchUp;
-    private final OperationController operationDesk;
-    private final ReplicaDeletionController cleaningDesk;
-    private final ConsistencyChecker divergenceDesk;
+    private final OperationController operationController;
+    private final ReplicaDeletionController deletionController;
+    private final ConsistencyChecker consistencyChecker;
     private final FailedReplicas failedReplicas;
-    private final PlacementScheduler policyDesk;
+    private final PlacementScheduler scheduler;
     private ClusterState state;
 
-    /** Parts of the state that every heartbeat needs, sorted out once per change. */
+    /** Indexes of the state that every heartbeat needs, rebuilt once per state change. */
     private Map<ServerId, List<ManagedShard>> shardsOf = Map.of();
 
     private List<ManagedShard> unsettled = List.of();
@@ -106,19 +107,19 @@ public final class ClusterController {
         this.maps = maps;
         this.groups = groups;
         this.proposals = new InFlightProposals(term, proposer, thread, this::stateChanged);
-        this.watch = new ServerStateController(fleet, settings.liveness(), state, proposals);
+        this.watch = new ServerStateController(heartbeats, settings.liveness(), state, proposals);
         this.detector = watch.detector();
         this.firstLeaders = new FirstLeaders(settings);
         this.catchUp = new CatchUpTracker(settings.liveness().suspectMillis());
-        this.sightings = new ShardObserver(fleet, detector::isHeard, this::isWell);
-        this.divergenceDesk = new ConsistencyChecker(fleet, state, this::isWell);
-        this.operationDesk = new OperationController(
-                sightings, divergenceDesk::isContested, settings.operations(), state, proposals);
-        this.cleaningDesk = new ReplicaDeletionController(fleet, sightings, state, proposals);
-        this.failedReplicas =
-                new FailedReplicas(fleet, detector::isHeard, settings.liveness().downMillis());
-        this.policyDesk =
-                new PlacementScheduler(fleet, sightings, detector, settings, state, proposals, this::faultsOf);
+        this.observer = new ShardObserver(heartbeats, detector::isHeard, this::isHealthy);
+        this.consistencyChecker = new ConsistencyChecker(heartbeats, state, this::isHealthy);
+        this.operationController = new OperationController(
+                observer, consistencyChecker::isContested, settings.operations(), state, proposals);
+        this.deletionController = new ReplicaDeletionController(heartbeats, observer, state, proposals);
+        this.failedReplicas = new FailedReplicas(
+                heartbeats, detector::isHeard, settings.liveness().downMillis());
+        this.scheduler =
+                new PlacementScheduler(heartbeats, observer, detector, settings, state, proposals, this::faultsOf);
         sortOut();
     }
 
@@ -126,8 +127,8 @@ public final class ClusterController {
         return term;
     }
 
-    public HeartbeatCache fleet() {
-        return fleet;
+    public HeartbeatCache heartbeats() {
+        return heartbeats;
     }
 
     public LivenessDetector detector() {
@@ -138,26 +139,26 @@ public final class ClusterController {
         return catchUp;
     }
 
-    /** What the planner looks at, at this instant. */
+    /** The planner's input at this instant. */
     public PlacementView placementView() {
-        return PlacementViews.of(state, fleet, detector, this::faultsOf, policyDesk::isAvoided, shard -> false);
+        return PlacementViews.of(state, heartbeats, detector, this::faultsOf, scheduler::isAvoided, shard -> false);
     }
 
     public OperationLimits operationLimits() {
         return settings.operations().limits();
     }
 
-    public OperationController operationDesk() {
-        return operationDesk;
+    public OperationController operationController() {
+        return operationController;
     }
 
-    public ConsistencyChecker divergenceDesk() {
-        return divergenceDesk;
+    public ConsistencyChecker consistencyChecker() {
+        return consistencyChecker;
     }
 
-    /** Whether a server that is heard leads the shard, a voter that is just being added included. */
+    /** Whether a responsive server leads the shard, including a voter that is just being added. */
     public boolean isLed(ManagedShard shard) {
-        return sightings.leader(shard, state.possibleVoters(shard)) != null;
+        return observer.leader(shard, state.possibleVoters(shard)) != null;
     }
 
     /** A new random group id. */
@@ -174,7 +175,7 @@ public final class ClusterController {
         return nowMillis;
     }
 
-    /** The log went on. */
+    /** Follows a change of the replicated state. */
     public void stateChanged(ClusterState newer) {
         if (newer.history().total() <= state.history().total()) {
             return;
@@ -182,10 +183,10 @@ public final class ClusterController {
         state = newer;
         sortOut();
         watch.update(newer);
-        operationDesk.update(newer);
-        cleaningDesk.update(newer);
-        divergenceDesk.update(newer);
-        policyDesk.update(newer, nowMillis);
+        operationController.update(newer);
+        deletionController.update(newer);
+        consistencyChecker.update(newer);
+        scheduler.update(newer, nowMillis);
         decide();
     }
 
@@ -203,7 +204,7 @@ public final class ClusterController {
                 .toList();
     }
 
-    /** Time went on. */
+    /** Advances time. */
     public void tick(long elapsedMillis) {
         nowMillis += Math.max(0, elapsedMillis);
         detector.tick(elapsedMillis);
@@ -212,14 +213,14 @@ public final class ClusterController {
         decide();
     }
 
-    /** A server says that it has seen this ring epoch. */
+    /** Notes a ring epoch that a server has seen. */
     void ringEpochSeen(long ringEpoch) {
-        fleet.ringEpochSeen(ringEpoch);
+        heartbeats.ringEpochSeen(ringEpoch);
     }
 
     /** Takes in a heartbeat of a registered server. */
     public HeartbeatCache.Reception heartbeat(ServerId server, HeartbeatRequest heartbeat) {
-        HeartbeatCache.Reception reception = fleet.receive(server, heartbeat);
+        HeartbeatCache.Reception reception = heartbeats.receive(server, heartbeat);
         if (reception == HeartbeatCache.Reception.NEWEST) {
             detector.heard(server);
             heardMillis = nowMillis;
@@ -229,80 +230,84 @@ public final class ClusterController {
         return reception;
     }
 
-    /** Whether there are servers, and none was heard for so long that more likely this manager is what cannot be reached. */
-    boolean hearsNobody() {
+    /**
+     * Whether there are active servers and none has sent a heartbeat for so long that this manager is probably the
+     * unreachable one.
+     */
+    boolean isIsolated() {
         return nowMillis - heardMillis >= 2 * settings.liveness().downMillis()
                 && state.servers().keySet().stream().anyMatch(server -> state.stateOf(server) == ServerState.ACTIVE);
     }
 
     private void lookAtReplicas(ServerId server, long bootId) {
         for (ManagedShard shard : shardsOf.getOrDefault(server, List.of())) {
-            ReplicaReport report = fleet.replica(server, shard);
+            ReplicaReport report = heartbeats.replica(server, shard);
             catchUp.reported(server, bootId, shard, report);
-            divergenceDesk.reported(shard);
+            consistencyChecker.reported(shard);
             if (report != null && report.getLeaderReady()) {
                 maps.leaderHeard(shard.record().id(), server, report.getTerm());
             }
         }
     }
 
-    /** What the server is to do now, by its last heartbeat. */
+    /** The server's current instructions, based on its last heartbeat. */
     List<Instruction> instructionsFor(ServerId server) {
         if (!isActing()) {
             return List.of();
         }
         List<ManagedShard> shards = shardsOf.getOrDefault(server, List.of());
-        List<Instruction> instructions =
-                new ArrayList<>(Instructions.missingReplicas(server, shards, state, fleet, settings.instructionsMax()));
+        List<Instruction> instructions = new ArrayList<>(
+                Instructions.missingReplicas(server, shards, state, heartbeats, settings.instructionsMax()));
         firstLeaders
-                .toHandOver(server, shards, fleet, detector::isHeard, nowMillis)
+                .toHandOver(server, shards, heartbeats, detector::isHeard, nowMillis)
                 .forEach(shard -> instructions.add(Instructions.handOver(shard)));
-        instructions.addAll(Instructions.recoveries(server, shards, state, fleet));
-        instructions.addAll(operationDesk.instructionsFor(server));
-        instructions.addAll(cleaningDesk.instructionsFor(server, settings.instructionsMax()));
-        instructions.addAll(divergenceDesk.instructionsFor(server));
+        instructions.addAll(Instructions.recoveries(server, shards, state, heartbeats));
+        instructions.addAll(operationController.instructionsFor(server));
+        instructions.addAll(deletionController.instructionsFor(server, settings.instructionsMax()));
+        instructions.addAll(consistencyChecker.instructionsFor(server));
         return instructions;
     }
 
     /** Whether this manager's log is at least as new as what servers have seen. */
     public boolean isActing() {
-        return fleet.ringEpochSeen() <= state.ringEpoch();
+        return heartbeats.ringEpochSeen() <= state.ringEpoch();
     }
 
-    /** What is held back or waited for, and why: sentences for people. */
+    /** Human-readable notices about what is blocked or pending, and why. */
     public List<String> notices() {
         List<String> notices = new ArrayList<>();
         if (!isActing()) {
-            notices.add("This manager does nothing: servers have seen ring epoch " + fleet.ringEpochSeen()
-                    + " and its log ends at " + state.ringEpoch()
+            notices.add("This manager is taking no action because its log is out of date: servers have seen ring epoch "
+                    + heartbeats.ringEpochSeen()
+                    + ", but its log ends at " + state.ringEpoch()
                     + ". Bring back the managers that have the newest log.");
         }
         if (!placementWaitsFor.isEmpty()) {
             notices.add(placementWaitsFor);
         }
         state.shards().values().stream()
-                .filter(shard -> Instructions.isBeingRecovered(shard, fleet))
+                .filter(shard -> Instructions.isBeingRecovered(shard, heartbeats))
                 .map(this::noticeOfRecovery)
                 .forEach(notices::add);
         notices.addAll(watch.notices());
-        notices.addAll(policyDesk.notices());
-        notices.addAll(divergenceDesk.notices());
+        notices.addAll(scheduler.notices());
+        notices.addAll(consistencyChecker.notices());
         return notices;
     }
 
     private String noticeOfRecovery(ManagedShard shard) {
         ServerId survivor = shard.record().voters().get(0);
-        return "Shard " + shard.record().id() + " is being recovered with loss: it serves again when server "
-                + StateQueries.label(state, survivor) + " has made a new replica of its former one"
-                + (detector.isHeard(survivor) ? "." : ", and that server is silent.");
+        return "Shard " + shard.record().id() + " is being recovered with data loss: it will serve again when server "
+                + StateQueries.label(state, survivor) + " has created a new replica from its old one"
+                + (detector.isHeard(survivor) ? "." : ", but that server is not sending heartbeats.");
     }
 
-    /** Who accuses whom of silence, at this instant. */
+    /** Which servers report which others as unreachable, at this instant. */
     public SuspicionTracker suspicions() {
         return watch.suspicions();
     }
 
-    /** Proposes all that follows from what is known now. */
+    /** Proposes every command that follows from the current state and reports. */
     private void decide() {
         if (!isActing()) {
             noteBehind();
@@ -312,9 +317,9 @@ public final class ClusterController {
         watch.decide(nowMillis);
         decidePlacement();
         decideSettled();
-        cleaningDesk.tick();
-        operationDesk.tick(nowMillis);
-        policyDesk.tick(nowMillis);
+        deletionController.tick();
+        operationController.tick(nowMillis);
+        scheduler.tick(nowMillis);
     }
 
     /** Proposes what may follow from a heartbeat of this server. */
@@ -324,24 +329,24 @@ public final class ClusterController {
             watch.decideReturn(server);
             decidePlacement();
             decideSettled();
-            cleaningDesk.reported(id, heartbeat);
-            operationDesk.reported(id);
+            deletionController.reported(id, heartbeat);
+            operationController.reported(id);
         }
     }
 
-    /** A server may be ahead of us for a moment, by way of another manager; only what lasts is worth a line. */
+    /** A server may briefly be ahead of this manager through another one, so only a lasting lag is logged. */
     private void noteBehind() {
         if (behindSinceMillis < 0) {
             behindSinceMillis = nowMillis;
         } else if (behindSinceMillis != Long.MAX_VALUE
                 && nowMillis - behindSinceMillis >= settings.liveness().suspectMillis()) {
             behindSinceMillis = Long.MAX_VALUE;
-            LOG.error("event=manager-behind ringEpoch={} seen={}", state.ringEpoch(), fleet.ringEpochSeen());
+            LOG.error("event=manager-behind ringEpoch={} seen={}", state.ringEpoch(), heartbeats.ringEpochSeen());
         }
     }
 
     private void decideSettled() {
-        List<ShardId> settled = firstLeaders.settled(unsettled, fleet, nowMillis);
+        List<ShardId> settled = firstLeaders.settled(unsettled, heartbeats, nowMillis);
         if (!settled.isEmpty()) {
             proposals.propose("settle", new SettleLeaders(settled));
         }
@@ -355,7 +360,7 @@ public final class ClusterController {
         if (proposals.isUnderWay("place")) {
             return;
         }
-        PlacementStep step = PlacementStep.look(state, fleet, detector::isHeard, groups);
+        PlacementStep step = PlacementStep.look(state, heartbeats, detector::isHeard, groups);
         if (!step.waitsFor().equals(placementWaitsFor)) {
             placementWaitsFor = step.waitsFor();
             LOG.info("event=first-placement waits=\"{}\"", placementWaitsFor);
@@ -365,24 +370,24 @@ public final class ClusterController {
         }
     }
 
-    /** Whether the voter's replica takes part, is complete, and its server is heard and has not said that it stops. */
-    public boolean isWell(ServerId voter, ManagedShard shard) {
-        HeartbeatRequest latest = fleet.latest(voter);
+    /** Whether the voter's replica is running and caught up, and its server is responsive and not shutting down. */
+    public boolean isHealthy(ServerId voter, ManagedShard shard) {
+        HeartbeatRequest latest = heartbeats.latest(voter);
         return latest != null
                 && !latest.getStopping()
                 && catchUp.isDone(voter, shard)
-                && HeartbeatCache.isHealthy(fleet.replica(voter, shard))
+                && HeartbeatCache.isHealthy(heartbeats.replica(voter, shard))
                 && detector.isHeard(voter);
     }
 
     private ReplicaFaults faultsOf(ManagedShard shard) {
         Set<ServerId> unfitToLead = shard.record().voters().stream()
-                .filter(voter -> !isWell(voter, shard) || divergenceDesk.isOdd(voter, shard))
+                .filter(voter -> !isHealthy(voter, shard) || consistencyChecker.isOdd(voter, shard))
                 .collect(Collectors.toSet());
-        return new ReplicaFaults(unfitToLead, failedReplicas.of(shard), divergenceDesk.isContested(shard));
+        return new ReplicaFaults(unfitToLead, failedReplicas.of(shard), consistencyChecker.isContested(shard));
     }
 
-    /** How silent a server is. */
+    /** The liveness of a server. */
     public Liveness judge(ServerId server) {
         return detector.judge(server);
     }

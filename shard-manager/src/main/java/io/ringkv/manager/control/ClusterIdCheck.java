@@ -7,28 +7,28 @@ import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a caller means the cluster that this manager belongs to. Stateless. */
+/** Checks that a request is addressed to this manager's cluster. Stateless. */
 public final class ClusterIdCheck {
 
     private ClusterIdCheck() {}
 
     /**
-     * Checks what a caller says.
+     * Checks the cluster id of a request.
      *
      * @param claimed the cluster that it names, null if it names none
-     * @param claimant whose claim it is, for the message: "the caller means"
-     * @throws RingKvException with {@link ErrorCode#NOT_BOOTSTRAPPED} before the cluster exists, with {@link
-     *     ErrorCode#WRONG_CLUSTER} if another one is named
+     * @param claimant introduces the claimed id in the message, such as "the server belongs to"
+     * @throws RingKvException with {@link ErrorCode#NOT_BOOTSTRAPPED} before the cluster exists, with
+     *     {@link ErrorCode#WRONG_CLUSTER} if another one is named
      */
     public static void check(ClusterState state, @Nullable ClusterId claimed, String claimant) {
-        BootstrapRecord founding = state.founding();
-        if (founding == null) {
+        BootstrapRecord bootstrapRecord = state.bootstrapRecord();
+        if (bootstrapRecord == null) {
             throw new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
         }
-        if (claimed != null && !claimed.equals(founding.cluster())) {
+        if (claimed != null && !claimed.equals(bootstrapRecord.cluster())) {
             throw new RingKvException(
                     ErrorCode.WRONG_CLUSTER,
-                    "This manager belongs to cluster " + founding.cluster() + "; " + claimant + " " + claimed);
+                    "This manager belongs to cluster " + bootstrapRecord.cluster() + "; " + claimant + " " + claimed);
         }
     }
 }

@@ -7,7 +7,7 @@ import io.ringkv.manager.state.LoggedCommand;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
-/** The replicated log of the manager group, as this member sees it. Safe for use by any thread; nothing waits. */
+/** The replicated log of the manager group, as this member sees it. Thread-safe and non-blocking. */
 public interface ClusterLog {
 
     /** The state after the last entry applied here. */
@@ -19,8 +19,8 @@ public interface ClusterLog {
     /**
      * Proposes an entry.
      *
-     * @return completes with what became of it, once it is applied here; or exceptionally with a {@link
-     *     ProposalFailedException}
+     * @return completes with the outcome once the entry is applied here, or exceptionally with a
+     *     {@link ProposalFailedException}
      */
     CompletionStage<Applied> propose(LoggedCommand command);
 

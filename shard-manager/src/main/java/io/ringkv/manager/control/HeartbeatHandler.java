@@ -24,10 +24,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Answers servers: who may join, who is asked to go elsewhere, and what each is to do. Belongs to the control thread. */
+/**
+ * Handles the registrations and heartbeats of servers: admits them, redirects them to the leader, and returns their
+ * instructions. Confined to the control thread.
+ */
 final class HeartbeatHandler {
 
-    /** How a cluster that is named here is spoken of. */
+    /** Introduces the request's cluster id in error messages. */
     private static final String CLAIM = "the server belongs to";
 
     private final ClusterLog log;
@@ -41,27 +44,27 @@ final class HeartbeatHandler {
     /**
      * Registers a server.
      *
-     * @param duties null if this manager does not lead
+     * @param controller null if this manager does not lead
      * @param leader who does, null if unknown
      */
     CompletionStage<RegisterReply> register(
-            RegisterRequest request, @Nullable ClusterController duties, @Nullable ManagerRecord leader) {
+            RegisterRequest request, @Nullable ClusterController controller, @Nullable ManagerRecord leader) {
         RegisterReply.Builder reply = RegisterReply.newBuilder();
         ClusterState state = log.state();
         try {
             ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());
             ClusterIdCheck.check(state, claimed, CLAIM);
-            if (duties == null) {
+            if (controller == null) {
                 if (leader == null) {
                     throw noLeader();
                 }
                 return done(reply.setLeader(ShardMapMessages.toMessage(leader)));
             }
             if (claimed != null) {
-                duties.ringEpochSeen(request.getRingEpochSeen());
+                controller.ringEpochSeen(request.getRingEpochSeen());
             }
-            if (!duties.isActing()) {
-                throw new RingKvException(ErrorCode.MANAGER_BEHIND, String.join(" ", duties.notices()));
+            if (!controller.isActing()) {
+                throw new RingKvException(ErrorCode.MANAGER_BEHIND, String.join(" ", controller.notices()));
             }
             RegisterServer command =
                     StateMessages.registration(request.getServer(), request.getVersion(), request.getLevelHighest());
@@ -87,12 +90,12 @@ final class HeartbeatHandler {
         } catch (RingKvException e) {
             return reply.setRefusal(FailureStatus.toMessage(e)).build();
         }
-        BootstrapRecord founding = registered.state().requireFounding();
+        BootstrapRecord bootstrapRecord = registered.state().requireBootstrapRecord();
         RegisteredServer server = registered.state().servers().get(id);
         if (server == null) {
-            throw new IllegalStateException("server " + id + " was registered and is not in the books");
+            throw new IllegalStateException("server " + id + " was registered but is not in the replicated state");
         }
-        reply.setClusterId(IdMessages.toBytes(founding.cluster()))
+        reply.setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
                 .setServer(ShardMapMessages.toMessage(server.record()));
         registered
                 .state()
@@ -105,29 +108,29 @@ final class HeartbeatHandler {
     /**
      * Takes a heartbeat.
      *
-     * @param duties null if this manager does not lead
+     * @param controller null if this manager does not lead
      * @param leader who does, null if unknown
      */
     HeartbeatReply heartbeat(
-            HeartbeatRequest request, @Nullable ClusterController duties, @Nullable ManagerRecord leader) {
+            HeartbeatRequest request, @Nullable ClusterController controller, @Nullable ManagerRecord leader) {
         HeartbeatReply.Builder reply = HeartbeatReply.newBuilder();
         ClusterState state = log.state();
         try {
             ClusterIdCheck.check(state, IdMessages.clusterId(request.getClusterId()), CLAIM);
-            if (duties == null) {
+            if (controller == null) {
                 if (leader != null) {
                     reply.setLeader(ShardMapMessages.toMessage(leader));
                 }
                 return reply.setNotLeader(true).build();
             }
-            return heartbeat(request, duties, state, reply);
+            return heartbeat(request, controller, state, reply);
         } catch (RingKvException e) {
             return reply.setRefusal(FailureStatus.toMessage(e)).build();
         }
     }
 
     private static HeartbeatReply heartbeat(
-            HeartbeatRequest request, ClusterController duties, ClusterState state, HeartbeatReply.Builder reply) {
+            HeartbeatRequest request, ClusterController controller, ClusterState state, HeartbeatReply.Builder reply) {
         ServerId id = IdMessages.serverId(request.getServerId());
         ServerState known = state.stateOf(id);
         if (known == null) {
@@ -136,22 +139,23 @@ final class HeartbeatHandler {
         if (known == ServerState.REMOVED) {
             throw new RingKvException(ErrorCode.SERVER_REMOVED, "Server " + id + " was removed from the cluster");
         }
-        HeartbeatCache.Reception reception = duties.heartbeat(id, request);
+        HeartbeatCache.Reception reception = controller.heartbeat(id, request);
         if (reception == HeartbeatCache.Reception.TWIN) {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
-                    "Two processes run as server " + id + "; one of them uses a copy of the other's data directory");
+                    "Two processes are running as server " + id
+                            + "; one of them uses a copy of the other's data directory");
         }
-        reply.setManagerTerm(duties.term())
+        reply.setManagerTerm(controller.term())
                 .setRingEpoch(state.ringEpoch())
                 .setServerState(ShardMapMessages.toMessage(known));
         if (reception == HeartbeatCache.Reception.NEWEST) {
-            reply.addAllInstructions(duties.instructionsFor(id));
+            reply.addAllInstructions(controller.instructionsFor(id));
         }
         return reply.build();
     }
 
     private static RingKvException noLeader() {
-        return new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "The shard manager has no leader now");
+        return new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "The shard manager currently has no leader");
     }
 }

@@ -12,8 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts decisions of one leadership into the log: one at a time per subject, and what came of it shows in the state. Belongs
- * to the control thread.
+ * Proposes the decisions of one leader term, with at most one proposal in flight per subject. The outcome shows in the
+ * state. Confined to the control thread.
  */
 public final class InFlightProposals implements OperationController.Proposals {
 
@@ -27,7 +27,7 @@ public final class InFlightProposals implements OperationController.Proposals {
     private int failures;
 
     /**
-     * A desk without proposals.
+     * Starts with no proposals in flight.
      *
      * @param term of the leadership
      * @param thread the control thread
@@ -40,12 +40,14 @@ public final class InFlightProposals implements OperationController.Proposals {
         this.news = news;
     }
 
-    /** Whether it is not known yet what came of a proposal on this subject. */
+    /** Whether a proposal on this subject is still in flight. */
     public boolean isUnderWay(String subject) {
         return underWay.contains(subject);
     }
 
-    /** How many proposals have failed so far. Such a one may have been logged all the same, and show a moment later. */
+    /**
+     * How many proposals have failed so far. A failed one may still have been appended, and take effect a moment later.
+     */
     public int failures() {
         return failures;
     }
@@ -58,7 +60,8 @@ public final class InFlightProposals implements OperationController.Proposals {
         CompletionStage<?> unused = proposer.propose(command, command.isLeadersDecision() ? term : 0)
                 .whenComplete((applied, failure) -> thread.execute(() -> {
                     if (applied != null) {
-                        // First the news, then the subject: else it would be proposed once more by the state before.
+                        // Publish the new state before releasing the subject, or the old state would cause the same
+                        // proposal again.
                         news.accept(applied.state());
                     }
                     underWay.remove(subject);
@@ -66,7 +69,7 @@ public final class InFlightProposals implements OperationController.Proposals {
                         failures++;
                         LOG.warn("event=proposal-failed subject=\"{}\" reason=\"{}\"", subject, failure.getMessage());
                     } else if (applied.refusal() != null) {
-                        LOG.info("event=proposal-void subject=\"{}\" reason=\"{}\"", subject, applied.refusal());
+                        LOG.info("event=proposal-refused subject=\"{}\" reason=\"{}\"", subject, applied.refusal());
                     }
                 }));
     }

@@ -4,7 +4,7 @@ import io.ringkv.common.id.ManagerId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who leads the manager group, as one member sees it.
+ * The leadership of the manager group, as one member sees it.
  *
  * @param isLeader this member leads, and has applied everything that was committed before it was elected
  * @param term the term it sees; 0 before the group exists
@@ -13,6 +13,6 @@ import org.jspecify.annotations.Nullable;
 public record Leadership(
         boolean isLeader, long term, @Nullable ManagerId leader) {
 
-    /** Nobody leads, as there is no group. */
+    /** No leader, because the group does not exist. */
     public static final Leadership NONE = new Leadership(false, 0, null);
 }

@@ -39,10 +39,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The mind of one manager: follows the log, publishes the shard map, and does the leader's duties while it leads.
+ * The control loop of one manager: follows the log, publishes the shard map, and runs a {@link ClusterController} while
+ * it leads.
  *
- * <p>Threading: everything happens on one thread, the control thread, which is handed in and belongs to this object alone.
- * The public methods may be called by any thread; they queue up for it, a bounded number of them.
+ * <p>Threading: everything runs on the control thread, which the caller supplies. Any thread may call the public
+ * methods; a bounded number of calls queue for the control thread.
  */
 public final class ManagerControl {
 
@@ -58,15 +59,15 @@ public final class ManagerControl {
     private final NanoClock clock;
     private final ScheduledExecutorService thread;
     private final AtomicInteger pending = new AtomicInteger();
-    private final HeartbeatHandler desk;
-    private final AdminHandler adminDesk;
+    private final HeartbeatHandler handler;
+    private final AdminHandler adminHandler;
 
-    private volatile @Nullable BootstrapRecord founding;
+    private volatile @Nullable BootstrapRecord bootstrapRecord;
     private volatile @Nullable ManagerRecord elsewhere;
 
     // Below: control thread only.
-    private @Nullable ClusterController duties;
-    private boolean isFounding;
+    private @Nullable ClusterController controller;
+    private boolean isCreatingCluster;
     private long seenEvents;
     private long lastTickNanos;
 
@@ -76,9 +77,9 @@ public final class ManagerControl {
      * @param self this member
      * @param maps is told of every new shard map, and of leaders of shards
      * @param groups gives a new random group id with each call
-     * @param wallClock time of day for the log, for people
+     * @param wallClock time of day for log entries; informational only
      * @param clock measures ticks
-     * @param thread the control thread; whoever made it ends it
+     * @param thread the control thread; the caller shuts it down
      */
     public ManagerControl(
             ManagerId self,
@@ -97,8 +98,8 @@ public final class ManagerControl {
         this.wallClock = Objects.requireNonNull(wallClock, "wallClock");
         this.clock = Objects.requireNonNull(clock, "clock");
         this.thread = Objects.requireNonNull(thread, "thread");
-        this.desk = new HeartbeatHandler(log, this::propose);
-        this.adminDesk = new AdminHandler(log, this::propose);
+        this.handler = new HeartbeatHandler(log, this::propose);
+        this.adminHandler = new AdminHandler(log, this::propose);
     }
 
     /** Begins to tick. */
@@ -108,9 +109,12 @@ public final class ManagerControl {
         var unused = thread.scheduleWithFixedDelay(guarded(this::tick), tickMillis, tickMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Says how the cluster is to be created, if this member comes to lead a log without one: only when all founders agree. */
-    public void setFounding(BootstrapRecord wanted) {
-        founding = wanted;
+    /**
+     * Sets the record with which this member creates the cluster if it leads an empty log. Call only once all initial
+     * members have joined.
+     */
+    public void setBootstrapRecord(BootstrapRecord wanted) {
+        bootstrapRecord = wanted;
         run(this::follow);
     }
 
@@ -121,46 +125,49 @@ public final class ManagerControl {
 
     /** A server wants to join, or has started again. */
     public CompletionStage<RegisterReply> register(RegisterRequest request) {
-        return call(() -> desk.register(request, duties, leader()));
+        return call(() -> handler.register(request, controller, leader()));
     }
 
     /** A server reports. */
     public CompletionStage<HeartbeatReply> heartbeat(HeartbeatRequest request) {
-        return call(() -> CompletableFuture.completedFuture(desk.heartbeat(request, duties, leader()).toBuilder()
+        return call(() -> CompletableFuture.completedFuture(handler.heartbeat(request, controller, leader()).toBuilder()
                 .setClockMillis(wallClock.millis())
                 .build()));
     }
 
     /** An operator changes the cluster; fails with NOT_MANAGER_LEADER if this manager does not lead. */
     public CompletionStage<ChangeReply> change(ChangeRequest request) {
-        return call(() -> adminDesk.change(request, duties));
+        return call(() -> adminHandler.change(request, controller));
     }
 
-    /** An operator asks; what comes finds the answer out, on any thread. Fails with NOT_MANAGER_LEADER likewise. */
+    /**
+     * Handles an operator's query. The returned supplier computes the answer on any thread. Fails with
+     * NOT_MANAGER_LEADER likewise.
+     */
     public CompletionStage<Supplier<Answer>> ask(Question question) {
-        return call(() -> adminDesk.ask(question, duties));
+        return call(() -> adminHandler.ask(question, controller));
     }
 
     /** The state of the cluster as seen from here. */
     public CompletionStage<ClusterStatus> status() {
         return call(() -> {
-            StatusReport report = new StatusReport(log.state(), log.leadership(), self, log.silentMillis(), duties);
+            StatusReport report = new StatusReport(log.state(), log.leadership(), self, log.silentMillis(), controller);
             return CompletableFuture.completedFuture(report.make());
         });
     }
 
-    /** Whoever leads, as far as this member knows. Any thread. */
+    /** The leader, as far as this member knows. Any thread. */
     public @Nullable ManagerRecord leader() {
         ManagerId leader = log.leadership().leader();
         if (leader == null) {
             return log.state().exists() ? null : elsewhere;
         }
         ManagerRecord logged = log.state().managers().manager(leader);
-        BootstrapRecord founded = founding;
-        if (logged != null || founded == null) {
+        BootstrapRecord initial = bootstrapRecord;
+        if (logged != null || initial == null) {
             return logged;
         }
-        return founded.managers().stream()
+        return initial.managers().stream()
                 .filter(manager -> manager.id().equals(leader))
                 .findFirst()
                 .orElse(null);
@@ -171,14 +178,14 @@ public final class ManagerControl {
         elsewhere = leader;
     }
 
-    /** Whether this manager leads by the newest log of the cluster. Control thread only. */
+    /** Whether this manager leads and has the cluster's latest log. Control thread only. */
     public boolean isActing() {
-        return duties != null && duties.isActing();
+        return controller != null && controller.isActing();
     }
 
     /** Whether this manager leads, and no server has reached it for long. Control thread only. */
-    public boolean hearsNobody() {
-        return duties != null && duties.hearsNobody();
+    public boolean isIsolated() {
+        return controller != null && controller.isIsolated();
     }
 
     private void tick() {
@@ -186,8 +193,8 @@ public final class ManagerControl {
         long elapsedMillis = (now - lastTickNanos) / NANOS_PER_MILLI;
         lastTickNanos = now;
         follow();
-        if (duties != null) {
-            duties.tick(elapsedMillis);
+        if (controller != null) {
+            controller.tick(elapsedMillis);
         }
     }
 
@@ -201,30 +208,30 @@ public final class ManagerControl {
             maps.publish(state.shardMap());
         }
         if (!leadership.isLeader()) {
-            if (duties != null) {
-                LOG.info("event=leadership-lost manager={} term={}", self, duties.term());
+            if (controller != null) {
+                LOG.info("event=leadership-lost manager={} term={}", self, controller.term());
             }
-            duties = null;
+            controller = null;
             return;
         }
-        if (duties == null || duties.term() != leadership.term()) {
+        if (controller == null || controller.term() != leadership.term()) {
             LOG.info("event=leadership manager={} term={} ringEpoch={}", self, leadership.term(), state.ringEpoch());
-            duties = new ClusterController(leadership.term(), settings, state, this::propose, thread, maps, groups);
+            controller = new ClusterController(leadership.term(), settings, state, this::propose, thread, maps, groups);
         } else if (isNews) {
-            duties.stateChanged(state);
+            controller.stateChanged(state);
         }
         createCluster(state);
     }
 
     private void createCluster(ClusterState state) {
-        BootstrapRecord wanted = founding;
-        if (wanted == null || isFounding || state.exists()) {
+        BootstrapRecord wanted = bootstrapRecord;
+        if (wanted == null || isCreatingCluster || state.exists()) {
             return;
         }
-        isFounding = true;
+        isCreatingCluster = true;
         CompletionStage<?> unused = propose(new CreateCluster(wanted), 0)
                 .whenComplete((applied, failure) -> run(() -> {
-                    isFounding = false;
+                    isCreatingCluster = false;
                     if (failure != null) {
                         LOG.warn("event=cluster-creation-failed reason=\"{}\"", failure.getMessage());
                     }
@@ -247,7 +254,7 @@ public final class ManagerControl {
             pending.decrementAndGet();
             answer.completeExceptionally(new RingKvException(
                     ErrorCode.OVERLOADED,
-                    settings.pendingMax() + " requests wait for this manager, as many as it takes"));
+                    settings.pendingMax() + " requests are already queued at this manager, which is the limit"));
             return answer;
         }
         try {
@@ -268,7 +275,7 @@ public final class ManagerControl {
         } catch (RejectedExecutionException e) {
             pending.decrementAndGet();
             answer.completeExceptionally(
-                    new RingKvException(ErrorCode.SHUTTING_DOWN, "This manager is about to stop", e));
+                    new RingKvException(ErrorCode.SHUTTING_DOWN, "This manager is shutting down", e));
         }
         return answer;
     }
@@ -281,7 +288,7 @@ public final class ManagerControl {
         }
     }
 
-    /** A bug in one step must not silence all later ones. */
+    /** A bug in one step must not stop all later ones. */
     private static Runnable guarded(Runnable action) {
         return Threads.guarded(action, LOG, "event=control-failed");
     }

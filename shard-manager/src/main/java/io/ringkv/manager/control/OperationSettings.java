@@ -5,12 +5,12 @@ import io.ringkv.manager.placement.OperationLimits;
 import java.util.Objects;
 
 /**
- * How operations are started and driven.
+ * Settings for starting and driving operations.
  *
- * @param driver how patient each step is
- * @param limits how much may be under way at once
- * @param lookMillis how often it is looked at what should be started
- * @param calmMillis nothing is evened out before servers have come, gone or started anew for so long; repairs do not wait
+ * @param driver the timeouts of the steps
+ * @param limits how much may be in progress at once
+ * @param lookMillis how often the scheduler checks for operations to start
+ * @param calmMillis rebalancing waits until no server has joined, left or restarted for this long; repairs do not wait
  * @param retryAfterMillis nothing is started on a shard for so long after an operation on it has failed
  */
 public record OperationSettings(
@@ -25,8 +25,8 @@ public record OperationSettings(
         Objects.requireNonNull(driver, "driver");
         Objects.requireNonNull(limits, "limits");
         if (lookMillis < 1 || calmMillis < 1 || retryAfterMillis < 1) {
-            throw new IllegalArgumentException("operation settings: look " + lookMillis + " ms, calm " + calmMillis
-                    + " ms, retry after " + retryAfterMillis + " ms (expected: 1 or more each)");
+            throw new IllegalArgumentException("operation settings: check interval " + lookMillis + " ms, quiet period "
+                    + calmMillis + " ms, retry after " + retryAfterMillis + " ms (expected: 1 or more each)");
         }
     }
 }

@@ -2,26 +2,29 @@ package io.ringkv.manager.control;
 
 import java.util.Objects;
 
-/** An entry was not applied here. Either it certainly never will be, or its fate is unknown. Carries no stack trace. */
+/**
+ * Signals that a proposed entry was not applied here. Either it was never appended, or its outcome is unknown. Carries
+ * no stack trace.
+ */
 public final class ProposalFailedException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
-    private final boolean isCertain;
+    private final boolean notAppended;
 
     /**
-     * A failure.
+     * Creates the exception.
      *
-     * @param isCertain the entry is in no log and never will be; else it may still take effect
+     * @param notAppended the entry is in no log and never will be; otherwise it may still take effect
      * @param message why
      */
-    public ProposalFailedException(boolean isCertain, String message) {
+    public ProposalFailedException(boolean notAppended, String message) {
         super(Objects.requireNonNull(message, "message"), null, false, false);
-        this.isCertain = isCertain;
+        this.notAppended = notAppended;
     }
 
-    /** Whether the entry certainly has no effect. */
-    public boolean isCertain() {
-        return isCertain;
+    /** Whether the entry was certainly not appended, and so has no effect. */
+    public boolean notAppended() {
+        return notAppended;
     }
 }

@@ -6,13 +6,13 @@ import io.ringkv.manager.state.Applied;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/** What whoever asked for something to be logged is told of it. Pure. */
+/** Translates the outcome of a proposal into a result or an error for the requester. Pure. */
 public final class ProposalOutcome {
     private ProposalOutcome() {}
 
     /**
-     * The outcome of a proposal that must have been applied. Without an outcome it is not known whether it took effect: only
-     * for what may be asked for again without harm.
+     * Returns the outcome of a proposal that must have been applied. Without an outcome it is unknown whether it took
+     * effect, so use this only for requests that are safe to retry.
      *
      * @param what the proposal, as the beginning of a sentence
      * @param applied its outcome, null if there is none
@@ -23,7 +23,7 @@ public final class ProposalOutcome {
         if (applied == null) {
             throw new RingKvException(
                     ErrorCode.MANAGER_UNAVAILABLE,
-                    what + " could not be logged",
+                    what + " could not be committed to the manager's log",
                     failure == null ? new IllegalStateException("no outcome") : failure);
         }
         if (applied.refusal() != null) {
@@ -43,17 +43,19 @@ public final class ProposalOutcome {
                 && applied.refusal() != null
                 && applied.refusal().code() == ErrorCode.STALE_INSTRUCTION;
         if (isOvertaken) {
-            throw new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "The manager's leader has changed");
+            throw new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "The leader of the manager group has changed");
         }
         if (applied == null && failure != null && mayTakeEffect(failure)) {
             throw new RingKvException(
-                    ErrorCode.OUTCOME_UNKNOWN, "The change may have been made: this manager lost sight of it", failure);
+                    ErrorCode.OUTCOME_UNKNOWN,
+                    "The change may have been applied: this manager could not learn its outcome",
+                    failure);
         }
         return require("The change", applied, failure);
     }
 
     private static boolean mayTakeEffect(Throwable failure) {
         Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-        return cause instanceof ProposalFailedException failed && !failed.isCertain();
+        return cause instanceof ProposalFailedException failed && !failed.notAppended();
     }
 }

@@ -4,7 +4,7 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.command.ClusterCommand;
 import java.util.concurrent.CompletionStage;
 
-/** Puts commands into the log in the name of this member. */
+/** Proposes commands to the log on behalf of this member. */
 @FunctionalInterface
 public interface Proposer {
 

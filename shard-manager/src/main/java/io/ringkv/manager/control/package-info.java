@@ -1,6 +1,6 @@
 /**
- * What the leading manager does: watches servers, decides, and instructs. Between the pure state and the doors; knows
- * neither Raft nor gRPC. All of it runs on one thread.
+ * The leading manager's control loops, which monitor servers, make decisions and issue instructions. This layer sits
+ * between the pure state and the gRPC services, uses neither Raft nor gRPC, and runs on one thread.
  */
 @NullMarked
 package io.ringkv.manager.control;

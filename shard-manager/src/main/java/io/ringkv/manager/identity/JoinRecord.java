@@ -7,9 +7,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a manager that is no founder belongs to a cluster.
+ * Records how a manager that joined after the bootstrap belongs to its cluster.
  *
- * @param cluster which
+ * @param cluster the cluster's id
  * @param group Raft group of its managers; null before this one was prepared to become a member
  * @param record how others know it
  * @param preparedBy number of the last change for which it was prepared; 0 before

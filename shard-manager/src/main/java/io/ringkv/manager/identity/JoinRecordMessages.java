@@ -4,18 +4,18 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.proto.StoredStanding;
 
-/** How a manager belongs to a cluster it did not found, in messages. */
+/** Converts a {@link JoinRecord} to and from its protobuf message. */
 final class JoinRecordMessages {
 
     private JoinRecordMessages() {}
 
-    static StoredStanding toMessage(JoinRecord standing) {
+    static StoredStanding toMessage(JoinRecord joinRecord) {
         StoredStanding.Builder message = StoredStanding.newBuilder()
-                .setClusterId(IdMessages.toBytes(standing.cluster()))
-                .setManager(ShardMapMessages.toMessage(standing.record()))
-                .setPreparedBy(standing.preparedBy());
-        if (standing.group() != null) {
-            message.setGroupId(IdMessages.toBytes(standing.group()));
+                .setClusterId(IdMessages.toBytes(joinRecord.cluster()))
+                .setManager(ShardMapMessages.toMessage(joinRecord.record()))
+                .setPreparedBy(joinRecord.preparedBy());
+        if (joinRecord.group() != null) {
+            message.setGroupId(IdMessages.toBytes(joinRecord.group()));
         }
         return message.build();
     }

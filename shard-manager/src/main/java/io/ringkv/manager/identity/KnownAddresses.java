@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code addresses}: where processes of the cluster answered last, one client address per line. Only a memory: a
- * manager that starts while all members it once knew have been replaced finds the present ones by it. Safe for use by any
- * thread.
+ * Maintains the file {@code addresses}, which lists the last known client addresses of the cluster's processes, one per
+ * line. It is only a hint: it lets a manager find the current members after all those it knew have been replaced.
+ * Thread-safe.
  */
 public final class KnownAddresses {
 

@@ -9,36 +9,39 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a manager must never forget about itself.
+ * The durable identity of a manager.
  *
- * @param id its identity, minted with the data directory
- * @param founding the cluster it belongs to and the group it is a founding member of; null before, or if it came later
- * @param standing how it belongs to a cluster that it did not found; null before, or if it is a founder
- * @param isMember it has had a log of that group: without that log it may not take part again, as it would have forgotten
+ * @param id its identity, generated with the data directory
+ * @param bootstrapRecord the cluster and group of which it is an initial member; null before bootstrap, or if it joined
+ *     later
+ * @param joinRecord how it belongs to a cluster that it joined later; null before, or if it is an initial member
+ * @param isMember it has had a log of that group; without that log it must not take part again, as it would have lost
  *     its votes
- * @param isGone it was told that it is no member any more: its log is of no use, and its id is never used again
+ * @param isGone it was told that it is no longer a member; its log is useless, and its id is never used again
  */
 public record ManagerIdentity(
         ManagerId id,
-        @Nullable BootstrapRecord founding,
-        @Nullable JoinRecord standing,
+        @Nullable BootstrapRecord bootstrapRecord,
+        @Nullable JoinRecord joinRecord,
         boolean isMember,
         boolean isGone) {
 
-    /** @throws IllegalArgumentException if it is a member of nothing, or no founding member of its group */
+    /** @throws IllegalArgumentException if it is a member without a group, or its bootstrap record does not list it */
     public ManagerIdentity {
         Objects.requireNonNull(id, "id");
-        if (founding != null && standing != null) {
-            throw new IllegalArgumentException("manager " + id + " founded its cluster and came later");
+        if (bootstrapRecord != null && joinRecord != null) {
+            throw new IllegalArgumentException(
+                    "manager " + id + " is recorded both as an initial member and as having joined later");
         }
-        if (founding != null
-                && founding.managers().stream()
+        if (bootstrapRecord != null
+                && bootstrapRecord.managers().stream()
                         .noneMatch(manager -> manager.id().equals(id))) {
-            throw new IllegalArgumentException("manager " + id + " is not among the founders of " + founding.cluster());
+            throw new IllegalArgumentException(
+                    "manager " + id + " is not an initial member of " + bootstrapRecord.cluster());
         }
-        boolean hasGroup = founding != null || (standing != null && standing.group() != null);
+        boolean hasGroup = bootstrapRecord != null || (joinRecord != null && joinRecord.group() != null);
         if (isMember && !hasGroup) {
-            throw new IllegalArgumentException("manager " + id + " is a member of no group");
+            throw new IllegalArgumentException("manager " + id + " is recorded as a member but has no group");
         }
     }
 
@@ -47,56 +50,56 @@ public record ManagerIdentity(
         return new ManagerIdentity(id, null, null, false, false);
     }
 
-    /** The same manager as founding member of a cluster. */
-    public ManagerIdentity withFounding(BootstrapRecord founded) {
-        return new ManagerIdentity(id, founded, null, false, isGone);
+    /** The same manager as an initial member of a cluster. */
+    public ManagerIdentity withBootstrapRecord(BootstrapRecord initial) {
+        return new ManagerIdentity(id, initial, null, false, isGone);
     }
 
-    /** The same manager, as it belongs to a cluster that others founded. */
-    public ManagerIdentity withStanding(JoinRecord newStanding) {
-        return new ManagerIdentity(id, founding, newStanding, isMember, isGone);
+    /** The same manager as part of a cluster that it joined later. */
+    public ManagerIdentity withJoinRecord(JoinRecord newJoinRecord) {
+        return new ManagerIdentity(id, bootstrapRecord, newJoinRecord, isMember, isGone);
     }
 
     /** The same manager once it has a log. */
     public ManagerIdentity asMember() {
-        return new ManagerIdentity(id, founding, standing, true, isGone);
+        return new ManagerIdentity(id, bootstrapRecord, joinRecord, true, isGone);
     }
 
-    /** The same manager once it was told that it is no member any more. */
+    /** The same manager once it was told that it is no longer a member. */
     public ManagerIdentity asGone() {
-        return new ManagerIdentity(id, founding, standing, isMember, true);
+        return new ManagerIdentity(id, bootstrapRecord, joinRecord, isMember, true);
     }
 
     /** The cluster it belongs to; null before. */
     public @Nullable ClusterId cluster() {
-        if (founding != null) {
-            return founding.cluster();
+        if (bootstrapRecord != null) {
+            return bootstrapRecord.cluster();
         }
-        return standing == null ? null : standing.cluster();
+        return joinRecord == null ? null : joinRecord.cluster();
     }
 
     /** The Raft group it is, or is prepared to be, a member of; null before. */
     public @Nullable GroupId group() {
-        if (founding != null) {
-            return founding.managerGroup();
+        if (bootstrapRecord != null) {
+            return bootstrapRecord.managerGroup();
         }
-        return standing == null ? null : standing.group();
+        return joinRecord == null ? null : joinRecord.group();
     }
 
-    /** Number of the last change for which it was prepared; 0 for a founder. */
+    /** Number of the last change for which it was prepared; 0 for an initial member. */
     public long preparedBy() {
-        return standing == null ? 0 : standing.preparedBy();
+        return joinRecord == null ? 0 : joinRecord.preparedBy();
     }
 
     /** Its own record as others know it; null before. */
     public @Nullable ManagerRecord record() {
-        if (standing != null) {
-            return standing.record();
+        if (joinRecord != null) {
+            return joinRecord.record();
         }
-        if (founding == null) {
+        if (bootstrapRecord == null) {
             return null;
         }
-        return founding.managers().stream()
+        return bootstrapRecord.managers().stream()
                 .filter(manager -> manager.id().equals(id))
                 .findFirst()
                 .orElse(null);

@@ -13,13 +13,13 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A manager's identity in its data directory, which holds besides:
+ * Reads and writes a manager's identity file. The data directory also holds:
  *
  * <pre>
  * raft/       log and snapshots of its group
- * quarantine/ logs of groups it is no member of any more, each under the id it had there
+ * quarantine/ logs of groups that it has left, each under the id it had there
  * addresses   where processes of the cluster answered last
- * running     there while the process runs, and after it did not stop in good order
+ * running     there while the process runs, and after an unclean shutdown
  * </pre>
  */
 public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdentity> {
@@ -32,18 +32,18 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
     @Override
     public IdentityLines write(ManagerIdentity identity) {
         IdentityLines lines = IdentityLines.NONE.with("manager", identity.id().toString());
-        BootstrapRecord founding = identity.founding();
-        if (founding != null) {
-            byte[] message = StateMessages.toMessage(founding).toByteArray();
-            lines = lines.with("cluster", founding.cluster().toString())
-                    .with("group", founding.managerGroup().toString())
+        BootstrapRecord bootstrapRecord = identity.bootstrapRecord();
+        if (bootstrapRecord != null) {
+            byte[] message = StateMessages.toMessage(bootstrapRecord).toByteArray();
+            lines = lines.with("cluster", bootstrapRecord.cluster().toString())
+                    .with("group", bootstrapRecord.managerGroup().toString())
                     .with("founding", Base64.getEncoder().encodeToString(message));
         }
-        JoinRecord standing = identity.standing();
-        if (standing != null) {
-            byte[] message = JoinRecordMessages.toMessage(standing).toByteArray();
-            lines = lines.with("cluster", standing.cluster().toString())
-                    .with("label", standing.record().label())
+        JoinRecord joinRecord = identity.joinRecord();
+        if (joinRecord != null) {
+            byte[] message = JoinRecordMessages.toMessage(joinRecord).toByteArray();
+            lines = lines.with("cluster", joinRecord.cluster().toString())
+                    .with("label", joinRecord.record().label())
                     .with("standing", Base64.getEncoder().encodeToString(message));
         }
         lines = lines.with("member", Boolean.toString(identity.isMember()));
@@ -54,13 +54,13 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
     public ManagerIdentity read(IdentityLines lines) {
         return new ManagerIdentity(
                 ManagerId.parse(lines.required("manager")),
-                founding(lines.find("founding")),
-                standing(lines.find("standing")),
+                bootstrapRecord(lines.find("founding")),
+                joinRecord(lines.find("standing")),
                 Boolean.parseBoolean(lines.required("member")),
                 Boolean.parseBoolean(lines.find("gone")));
     }
 
-    private static @Nullable BootstrapRecord founding(@Nullable String encoded) {
+    private static @Nullable BootstrapRecord bootstrapRecord(@Nullable String encoded) {
         if (encoded == null) {
             return null;
         }
@@ -68,11 +68,11 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
             return StateMessages.fromMessage(
                     StoredFounding.parseFrom(Base64.getDecoder().decode(encoded)));
         } catch (InvalidProtocolBufferException | RingKvException e) {
-            throw new IllegalArgumentException("the founding cannot be read", e);
+            throw new IllegalArgumentException("the bootstrap record (key founding) cannot be read", e);
         }
     }
 
-    private static @Nullable JoinRecord standing(@Nullable String encoded) {
+    private static @Nullable JoinRecord joinRecord(@Nullable String encoded) {
         if (encoded == null) {
             return null;
         }
@@ -80,7 +80,7 @@ public final class ManagerIdentityFormat implements IdentityFormat<ManagerIdenti
             return JoinRecordMessages.fromMessage(
                     StoredStanding.parseFrom(Base64.getDecoder().decode(encoded)));
         } catch (InvalidProtocolBufferException | RingKvException e) {
-            throw new IllegalArgumentException("the standing cannot be read", e);
+            throw new IllegalArgumentException("the join record (key standing) cannot be read", e);
         }
     }
 }

@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Begins a new life in the data directory of a manager that is no member any more: its log is put aside and never opened
- * again, and it gets an id under which nobody has ever counted its vote. Stateless.
+ * Resets the identity of a manager that is no longer a member: quarantines its log, which is never opened again, and
+ * gives it a new id that has never voted. Stateless.
  */
 public final class Quarantine {
 
@@ -24,11 +24,11 @@ public final class Quarantine {
     private Quarantine() {}
 
     /**
-     * Puts the log of a member that is gone aside, if there is one; crashes in between do no harm, it is done again. Before
-     * anything else in the directory is used.
+     * Quarantines the log of a removed member, if there is one. Safe to repeat after a crash. Must run before anything
+     * else in the directory is used.
      *
      * @param log the directory of the log
-     * @param fresh mints a new id
+     * @param fresh generates a new id
      */
     public static void begin(DataDirectory<ManagerIdentity> directory, Path log, Supplier<ManagerId> fresh) {
         ManagerIdentity before = directory.identity();
@@ -44,11 +44,11 @@ public final class Quarantine {
             RunMarker.forget(directory.path());
         } catch (IOException e) {
             throw new RingKvException(
-                    ErrorCode.DATA_DIRECTORY_UNREADABLE, "The log " + log + " could not be put aside", e);
+                    ErrorCode.DATA_DIRECTORY_UNREADABLE, "The log " + log + " could not be quarantined", e);
         }
         directory.store(ManagerIdentity.fresh(fresh.get()));
         LOG.warn(
-                "event=manager-starts-anew before={} now={} oldLog={}",
+                "event=manager-identity-reset before={} now={} oldLog={}",
                 before.id(),
                 directory.identity().id(),
                 aside);

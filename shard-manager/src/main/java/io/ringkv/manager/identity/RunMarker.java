@@ -9,11 +9,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Tells how the last run ended: the file {@code running} holds the boot id of the host while the manager runs, and is deleted
- * when it stops in good order.
+ * Detects how the last run ended. The file {@code running} holds the host's boot id while the manager runs, and is
+ * deleted on a clean shutdown.
  *
- * <p>Why it matters: Raft's vote is written to a file whose name is not forced to disk. A killed process loses nothing by
- * that, a host that loses its power may. Used by one thread.
+ * <p>This matters because Ratis writes its vote to a file whose directory entry is not fsynced. A killed process loses
+ * nothing by that, but a host that loses power may. Not thread-safe.
  */
 public final class RunMarker {
 
@@ -21,12 +21,12 @@ public final class RunMarker {
 
     private final Path file;
     private final String bootId;
-    private final boolean isAfterDisorder;
+    private final boolean isAfterUncleanShutdown;
 
-    private RunMarker(Path file, String bootId, boolean isAfterDisorder) {
+    private RunMarker(Path file, String bootId, boolean isAfterUncleanShutdown) {
         this.file = file;
         this.bootId = bootId;
-        this.isAfterDisorder = isAfterDisorder;
+        this.isAfterUncleanShutdown = isAfterUncleanShutdown;
     }
 
     /**
@@ -40,7 +40,7 @@ public final class RunMarker {
             if (!Files.exists(file)) {
                 return new RunMarker(file, bootId, false);
             }
-            // Bytes that are no text are a boot that nobody knows.
+            // Bytes that are not text count as an unknown boot id.
             String before = new String(Files.readAllBytes(file), StandardCharsets.UTF_8).strip();
             boolean isSameRunOfTheHost = !bootId.isEmpty() && bootId.equals(before);
             return new RunMarker(file, bootId, !isSameRunOfTheHost);
@@ -54,9 +54,9 @@ public final class RunMarker {
         Files.deleteIfExists(directory.resolve(FILE));
     }
 
-    /** Whether the host may have lost what was written but not forced since the manager ran last. */
+    /** Whether the host may have lost writes that were not fsynced since the manager last ran. */
     public boolean isAfterDisorder() {
-        return isAfterDisorder;
+        return isAfterUncleanShutdown;
     }
 
     /** From now on the manager runs. To be called once what the last run left has been dealt with. */
@@ -68,7 +68,7 @@ public final class RunMarker {
         }
     }
 
-    /** The manager has stopped in good order. */
+    /** Records a clean shutdown. */
     public void end() {
         try {
             Files.deleteIfExists(file);

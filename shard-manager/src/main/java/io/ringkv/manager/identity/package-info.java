@@ -1,4 +1,4 @@
-/** Who a manager is: its data directory, which one process may use at a time, and the identity kept in it. */
+/** A manager's identity and its data directory, which only one process may use at a time. */
 @NullMarked
 package io.ringkv.manager.identity;
 

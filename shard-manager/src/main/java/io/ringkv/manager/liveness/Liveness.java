@@ -1,13 +1,13 @@
 package io.ringkv.manager.liveness;
 
-/** What the silence of a server means now. */
+/** The failure detector's verdict on a server. */
 public enum Liveness {
-    /** Heard, or not silent for long. */
+    /** It has sent a heartbeat recently, or has not missed many. */
     HEARD,
-    /** Silent for a while; nothing is done about it yet. */
+    /** It has missed heartbeats for a while; no action is taken yet. */
     SUSPECT,
-    /** Silent for so long that it should be declared DOWN. */
+    /** It has missed heartbeats for so long that it should be declared DOWN. */
     EXPIRED,
-    /** Silent as long as an expired one, but so many are at once that the fault is more likely elsewhere. */
+    /** Like EXPIRED, but so many servers expired at once that the fault is probably elsewhere. */
     HELD
 }

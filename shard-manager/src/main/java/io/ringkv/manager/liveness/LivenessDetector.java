@@ -11,20 +11,21 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges the silence of servers on behalf of the manager that leads.
+ * Detects failed servers from missed heartbeats, on behalf of the leading manager.
  *
- * <p>Rules, each against one way of calling a healthy server dead:
+ * <p>Each of these rules prevents one kind of false positive:
  *
  * <ul>
- *   <li>A tick adds at most two tick lengths of silence: the time in which the detector itself was asleep (paused process,
- *       starved thread) says nothing about others.
- *   <li>A new leader {@link #lead starts from zero}: everybody gets a full timeout.
- *   <li>When more than a third of the servers expire within one DOWN interval, the fault is more likely on the manager's
- *       side. They are {@link Liveness#HELD held} until they are heard, or have been silent ten times as long.
+ *   <li>A tick adds at most two tick lengths of silence: the time in which the detector itself was asleep (paused
+ *       process, starved thread) says nothing about others.
+ *   <li>A new leader {@link #lead starts from zero}: every server gets a full timeout.
+ *   <li>When more than a third of the servers expire within one DOWN interval, the fault is more likely on the
+ *       manager's side. They are {@link Liveness#HELD held} until they send a heartbeat, or have been silent ten times
+ *       as long.
  * </ul>
  *
- * <p>It only judges: the verdict takes effect as a command in the manager's log, which refuses it if leadership has changed
- * hands. Not safe for several threads.
+ * <p>The verdict takes effect as a command in the manager's log, which refuses it if leadership has changed hands. Not
+ * safe for several threads.
  */
 public final class LivenessDetector {
 
@@ -35,7 +36,7 @@ public final class LivenessDetector {
     private final LivenessLimits limits;
     private final SortedMap<ServerId, Silence> servers = new TreeMap<>();
 
-    /** A detector that watches nobody yet. */
+    /** A detector that watches no servers yet. */
     public LivenessDetector(LivenessLimits limits) {
         this.limits = limits;
     }
@@ -55,8 +56,8 @@ public final class LivenessDetector {
     }
 
     /**
-     * Follows a change of the logged state. New servers begin with a full timeout, and so do those that are no longer declared
-     * DOWN: whoever said so has heard them.
+     * Follows a change of the logged state. New servers begin with a full timeout, and so do servers that are no longer
+     * DOWN, because the leader that marked them had received a heartbeat.
      */
     public void update(Collection<ServerId> watched, Collection<ServerId> down) {
         TreeSet<ServerId> known = new TreeSet<>(watched);
@@ -101,7 +102,7 @@ public final class LivenessDetector {
         return servers.values().stream().filter(condition).count();
     }
 
-    /** What is to be thought of the server; {@link Liveness#EXPIRED} if it is not watched. */
+    /** The verdict on the server; {@link Liveness#EXPIRED} if it is not watched. */
     public Liveness judge(ServerId server) {
         Silence silence = servers.get(server);
         if (silence == null) {

@@ -1,13 +1,13 @@
 package io.ringkv.manager.liveness;
 
 /**
- * How long a server may be silent.
+ * Heartbeat timeouts of servers.
  *
  * @param tickMillis planned time between two ticks of the detector
- * @param suspectMillis silence after which a server is shown as SUSPECT: too small and every pause of a garbage collector
- *     shows, too large and people learn late
- * @param downMillis silence after which a server is declared DOWN and its replicas are replaced: too small and a restart
- *     costs a copy of all its data, too large and a crash leaves shards with a replica less for long
+ * @param suspectMillis silence after which a server is shown as SUSPECT: too small and every pause of a garbage
+ *     collector shows, too large and operators learn late
+ * @param downMillis silence after which a server is declared DOWN and its replicas are replaced: too small and a
+ *     restart costs a copy of all its data, too large and a crash leaves shards with a replica less for long
  */
 public record LivenessLimits(long tickMillis, long suspectMillis, long downMillis) {
 

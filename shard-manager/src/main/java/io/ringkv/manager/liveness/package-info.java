@@ -1,5 +1,6 @@
 /**
- * Which servers are silent. Pure: time comes in as ticks, so that a detector that slept itself accuses nobody of it.
+ * The failure detector for servers. Pure: time is supplied as ticks, so a detector that was itself paused does not
+ * blame servers for the gap.
  */
 @NullMarked
 package io.ringkv.manager.liveness;

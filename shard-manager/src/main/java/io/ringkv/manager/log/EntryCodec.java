@@ -45,7 +45,7 @@ import io.ringkv.manager.state.command.StartOperation;
 import io.ringkv.manager.state.command.UndoOperation;
 import io.ringkv.rpc.ServerRecord;
 
-/** Entries of the manager's log as bytes. */
+/** Encodes and decodes entries of the manager's log. */
 public final class EntryCodec {
 
     /** The only format so far. */
@@ -61,7 +61,7 @@ public final class EntryCodec {
     /**
      * The entry in these bytes.
      *
-     * @throws UnreadableLogException if any part of it is not known to this software or not valid
+     * @throws UnreadableLogException if any part of it is not known to this version or not valid
      */
     public static LoggedCommand decode(byte[] bytes) {
         try {
@@ -74,9 +74,9 @@ public final class EntryCodec {
                     entry.getDecidedInTerm(),
                     entry.getExpectedRingEpoch(),
                     command(entry));
-            // Fields and enum values that this software does not know would be lost on the way back.
+            // Fields and enum values that this version does not know would be lost on the way back.
             if (!toMessage(logged).equals(entry)) {
-                throw new UnreadableLogException("a manager entry has parts that this software does not know");
+                throw new UnreadableLogException("a manager entry has fields that this version does not know");
             }
             return logged;
         } catch (InvalidProtocolBufferException | IllegalArgumentException | RingKvException e) {
@@ -147,7 +147,7 @@ public final class EntryCodec {
                 RosterMessages.fromMessage(entry);
             case RECOVER_SHARD -> RecoveryMessages.fromMessage(entry.getRecoverShard());
             case COMMAND_NOT_SET ->
-                throw new UnreadableLogException("a manager entry holds no command that this software knows");
+                throw new UnreadableLogException("a manager entry holds no command that this version knows");
         };
     }
 
@@ -175,7 +175,7 @@ public final class EntryCodec {
         @Override
         public ManagerEntry.Builder create(CreateCluster command) {
             return entry.setCreateCluster(
-                    CreateClusterCommand.newBuilder().setFounding(StateMessages.toMessage(command.founding())));
+                    CreateClusterCommand.newBuilder().setFounding(StateMessages.toMessage(command.bootstrapRecord())));
         }
 
         @Override
@@ -284,12 +284,12 @@ public final class EntryCodec {
         }
 
         @Override
-        public ManagerEntry.Builder orderCleaning(OrderDeletion command) {
+        public ManagerEntry.Builder orderDeletion(OrderDeletion command) {
             return entry.setOrderCleaning(OperationCommandMessages.toMessage(command));
         }
 
         @Override
-        public ManagerEntry.Builder confirmCleaning(ConfirmDeletion command) {
+        public ManagerEntry.Builder confirmDeletion(ConfirmDeletion command) {
             return entry.setConfirmCleaning(OperationCommandMessages.toMessage(command));
         }
 

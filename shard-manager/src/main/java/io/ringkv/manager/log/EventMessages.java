@@ -41,7 +41,7 @@ import io.ringkv.manager.state.event.ShardsPlaced;
 import io.ringkv.manager.state.event.StandbyForgotten;
 import io.ringkv.manager.state.event.StandbyRegistered;
 
-/** Events of the history in messages. */
+/** Converts history events to and from protobuf messages. */
 final class EventMessages {
 
     private EventMessages() {}
@@ -122,7 +122,7 @@ final class EventMessages {
             case SHARD_RECOVERED -> RecoveryMessages.fromMessage(message.getShardRecovered());
             case EVENT_NOT_SET ->
                 throw new UnreadableLogException(
-                        "event " + message.getNumber() + " is of a type that this software does not know");
+                        "event " + message.getNumber() + " is of a type that this version does not know");
         };
     }
 
@@ -152,7 +152,7 @@ final class EventMessages {
         @Override
         public ManagerEvent.Builder created(ClusterCreated event) {
             return message.setClusterCreated(
-                    ClusterCreatedEvent.newBuilder().setFounding(StateMessages.toMessage(event.founding())));
+                    ClusterCreatedEvent.newBuilder().setFounding(StateMessages.toMessage(event.bootstrapRecord())));
         }
 
         @Override
@@ -237,13 +237,13 @@ final class EventMessages {
         }
 
         @Override
-        public ManagerEvent.Builder cleaningOrdered(DeletionOrdered event) {
+        public ManagerEvent.Builder deletionOrdered(DeletionOrdered event) {
             return message.setCleaningOrdered(
-                    CleaningOrderedEvent.newBuilder().setCleaning(OperationMessages.toMessage(event.cleaning())));
+                    CleaningOrderedEvent.newBuilder().setCleaning(OperationMessages.toMessage(event.deletion())));
         }
 
         @Override
-        public ManagerEvent.Builder cleaningDone(DeletionDone event) {
+        public ManagerEvent.Builder deletionDone(DeletionDone event) {
             return message.setCleaningDone(CleaningDoneEvent.newBuilder()
                     .setShard(event.shard().value())
                     .setServerId(event.server().value()));

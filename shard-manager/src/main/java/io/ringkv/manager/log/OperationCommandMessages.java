@@ -19,7 +19,7 @@ import io.ringkv.manager.state.command.PauseOperations;
 import io.ringkv.manager.state.command.StartOperation;
 import io.ringkv.manager.state.command.UndoOperation;
 
-/** Commands about operations in messages. */
+/** Converts operation commands to and from protobuf messages. */
 final class OperationCommandMessages {
 
     private OperationCommandMessages() {}
@@ -36,9 +36,9 @@ final class OperationCommandMessages {
                 new CancelOperation(entry.getCancelOperation().getNumber());
             case PAUSE_OPERATIONS ->
                 new PauseOperations(entry.getPauseOperations().getPaused());
-            case ORDER_CLEANING -> orderCleaning(entry.getOrderCleaning());
-            case CONFIRM_CLEANING -> confirmCleaning(entry.getConfirmCleaning());
-            default -> throw new UnreadableLogException("a manager entry holds no command about operations");
+            case ORDER_CLEANING -> orderDeletion(entry.getOrderCleaning());
+            case CONFIRM_CLEANING -> confirmDeletion(entry.getConfirmCleaning());
+            default -> throw new UnreadableLogException("a manager entry holds no operation command");
         };
     }
 
@@ -52,13 +52,13 @@ final class OperationCommandMessages {
     private static UndoOperation undo(UndoOperationCommand message) {
         UndoGoal goal = OperationMessages.goal(message.getGoal());
         if (goal == null) {
-            throw new UnreadableLogException("an operation is to be undone without a goal");
+            throw new UnreadableLogException("an undo command has no goal");
         }
         return new UndoOperation(
                 message.getNumber(), message.getChanges(), goal, message.getCause(), message.getEpochSeen());
     }
 
-    private static OrderDeletion orderCleaning(OrderCleaningCommand message) {
+    private static OrderDeletion orderDeletion(OrderCleaningCommand message) {
         return new OrderDeletion(
                 IdMessages.shardId(message.getShard()),
                 IdMessages.serverId(message.getServerId()),
@@ -67,7 +67,7 @@ final class OperationCommandMessages {
                 message.getOfFormer());
     }
 
-    private static ConfirmDeletion confirmCleaning(ConfirmCleaningCommand message) {
+    private static ConfirmDeletion confirmDeletion(ConfirmCleaningCommand message) {
         return new ConfirmDeletion(
                 IdMessages.shardId(message.getShard()), IdMessages.serverId(message.getServerId()), message.getEpoch());
     }

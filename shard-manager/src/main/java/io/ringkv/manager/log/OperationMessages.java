@@ -25,7 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Operations in messages; commands, events and snapshots share them. */
+/** Converts operations to and from the protobuf messages that commands, events and snapshots share. */
 final class OperationMessages {
 
     private OperationMessages() {}
@@ -35,7 +35,7 @@ final class OperationMessages {
                 StoredOperations.newBuilder().setStarted(operations.started()).setPaused(operations.paused());
         operations.running().values().forEach(operation -> message.addRunning(toMessage(operation)));
         operations.finished().forEach(operation -> message.addFinished(toMessage(operation)));
-        operations.cleanings().forEach(cleaning -> message.addCleanings(toMessage(cleaning)));
+        operations.deletions().forEach(deletion -> message.addCleanings(toMessage(deletion)));
         return message.build();
     }
 
@@ -126,13 +126,13 @@ final class OperationMessages {
                 message.getIndex());
     }
 
-    static StoredCleaning toMessage(PendingDeletion cleaning) {
+    static StoredCleaning toMessage(PendingDeletion deletion) {
         return StoredCleaning.newBuilder()
-                .setShard(cleaning.shard().value())
-                .setGroupId(IdMessages.toBytes(cleaning.group()))
-                .setServerId(cleaning.server().value())
-                .setEpoch(cleaning.epoch())
-                .setConfiguration(toMessage(cleaning.configuration()))
+                .setShard(deletion.shard().value())
+                .setGroupId(IdMessages.toBytes(deletion.group()))
+                .setServerId(deletion.server().value())
+                .setEpoch(deletion.epoch())
+                .setConfiguration(toMessage(deletion.configuration()))
                 .build();
     }
 
@@ -240,6 +240,6 @@ final class OperationMessages {
     }
 
     private static UnreadableLogException unknown(String what) {
-        return new UnreadableLogException("an operation has a " + what + " that this software does not know");
+        return new UnreadableLogException("an operation has a " + what + " that this version does not know");
     }
 }

@@ -6,7 +6,7 @@ import io.ringkv.manager.proto.ShardRecoveredEvent;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.manager.state.event.ShardRecovered;
 
-/** The recovery of shards in messages. */
+/** Converts shard recovery commands and events to and from protobuf messages. */
 final class RecoveryMessages {
 
     private RecoveryMessages() {}
@@ -34,7 +34,7 @@ final class RecoveryMessages {
         ShardRecoveredEvent.Builder message = ShardRecoveredEvent.newBuilder()
                 .setShard(StateMessages.toMessage(event.shard()))
                 .setLoss(event.loss());
-        event.cleanings().forEach(cleaning -> message.addCleanings(OperationMessages.toMessage(cleaning)));
+        event.deletions().forEach(deletion -> message.addCleanings(OperationMessages.toMessage(deletion)));
         return message.build();
     }
 

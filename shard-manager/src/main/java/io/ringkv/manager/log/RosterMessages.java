@@ -23,7 +23,7 @@ import io.ringkv.manager.state.command.StartManagerChange;
 import io.ringkv.manager.state.event.ManagersChanged;
 import io.ringkv.rpc.ManagerRecord;
 
-/** What is logged of the managers themselves, in messages. */
+/** Converts the manager roster, its commands and its events to and from protobuf messages. */
 public final class RosterMessages {
 
     private RosterMessages() {}
@@ -47,7 +47,7 @@ public final class RosterMessages {
                 yield new AdvanceManagerChange(
                         advance.getNumber(), fromMessage(advance.getPhase()), advance.getCause());
             }
-            default -> throw new UnreadableLogException("a manager entry holds no command about managers");
+            default -> throw new UnreadableLogException("a manager entry holds no membership command");
         };
     }
 
@@ -174,7 +174,7 @@ public final class RosterMessages {
             case STORED_CHANGE_PHASE_DONE -> ChangePhase.DONE;
             case STORED_CHANGE_PHASE_FAILED -> ChangePhase.FAILED;
             case STORED_CHANGE_PHASE_UNSPECIFIED, UNRECOGNIZED ->
-                throw new UnreadableLogException("phase " + phase + " of a change of managers is not known");
+                throw new UnreadableLogException("phase " + phase + " of a membership change is not known");
         };
     }
 }

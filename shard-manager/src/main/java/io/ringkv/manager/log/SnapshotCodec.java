@@ -20,7 +20,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots of the manager's state as bytes, big-endian:
+ * Encodes and decodes snapshots of the manager's state. The layout is big-endian:
  *
  * <pre>
  * magic    8 bytes  "RKVMGRSN"
@@ -57,7 +57,7 @@ public final class SnapshotCodec {
     /**
      * The snapshot in these bytes.
      *
-     * @throws UnreadableLogException if a single bit is wrong, or any part is not known to this software
+     * @throws UnreadableLogException if a single bit is wrong, or any part is not known to this version
      */
     public static StateSnapshot decode(byte[] bytes) {
         byte[] body = body(bytes);
@@ -69,7 +69,7 @@ public final class SnapshotCodec {
             }
             StateSnapshot snapshot = fromMessage(message);
             if (!toMessage(snapshot).equals(message)) {
-                throw new UnreadableLogException("a manager snapshot has parts that this software does not know");
+                throw new UnreadableLogException("a manager snapshot has fields that this version does not know");
             }
             return snapshot;
         } catch (InvalidProtocolBufferException | IllegalArgumentException | RingKvException e) {
@@ -80,14 +80,14 @@ public final class SnapshotCodec {
     private static byte[] body(byte[] bytes) {
         if (bytes.length < HEADER_BYTES + Integer.BYTES
                 || !Arrays.equals(bytes, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
-            throw new UnreadableLogException("the " + bytes.length + " bytes are no manager snapshot");
+            throw new UnreadableLogException("the " + bytes.length + " bytes are not a manager snapshot");
         }
         ByteBuffer header = ByteBuffer.wrap(bytes);
         int format = header.getInt(MAGIC.length);
         int length = header.getInt(MAGIC.length + Integer.BYTES);
         if (length != bytes.length - HEADER_BYTES - Integer.BYTES) {
-            throw new UnreadableLogException("a manager snapshot of " + bytes.length + " bytes announces a body of "
-                    + length + "; it is cut or has grown");
+            throw new UnreadableLogException("a manager snapshot of " + bytes.length + " bytes declares a body of "
+                    + length + "; it is truncated or has trailing bytes");
         }
         int stored = header.getInt(HEADER_BYTES + length);
         int computed = crc(bytes, HEADER_BYTES + length);
@@ -116,13 +116,14 @@ public final class SnapshotCodec {
                 .setIndex(snapshot.index())
                 .setRingEpoch(state.ringEpoch())
                 .setEvents(state.history().total());
-        if (state.founding() != null) {
-            message.setFounding(StateMessages.toMessage(state.founding()));
-            // Left out where it is as founded, as in snapshots from before it could be set.
-            if (state.replicationFactor() != state.founding().settings().replicationFactor()) {
+        if (state.bootstrapRecord() != null) {
+            message.setFounding(StateMessages.toMessage(state.bootstrapRecord()));
+            // Omitted if unchanged since the bootstrap, as in snapshots written before it could be changed.
+            if (state.replicationFactor() != state.bootstrapRecord().settings().replicationFactor()) {
                 message.setReplicationFactor(state.replicationFactor());
             }
-            if (!state.managers().equals(ManagerRoster.founded(state.founding().managers()))) {
+            if (!state.managers()
+                    .equals(ManagerRoster.initial(state.bootstrapRecord().managers()))) {
                 message.setManagers(RosterMessages.toMessage(state.managers()));
             }
         }
@@ -154,25 +155,26 @@ public final class SnapshotCodec {
                         .map(EventMessages::fromMessage)
                         .toList(),
                 message.hasBase() ? fromMessage(message.getBase()).state() : null);
-        BootstrapRecord founding = message.hasFounding() ? StateMessages.fromMessage(message.getFounding()) : null;
-        int founded = founding == null ? 0 : founding.settings().replicationFactor();
+        BootstrapRecord bootstrapRecord =
+                message.hasFounding() ? StateMessages.fromMessage(message.getFounding()) : null;
+        int initial = bootstrapRecord == null ? 0 : bootstrapRecord.settings().replicationFactor();
         ClusterState state = new ClusterState(
                 message.getLevel(),
-                founding,
+                bootstrapRecord,
                 message.getRingEpoch(),
                 shards,
                 servers,
-                message.getReplicationFactor() == 0 ? founded : message.getReplicationFactor(),
+                message.getReplicationFactor() == 0 ? initial : message.getReplicationFactor(),
                 message.hasOperations() ? OperationMessages.fromMessage(message.getOperations()) : Operations.NONE,
-                roster(message, founding),
+                roster(message, bootstrapRecord),
                 history);
         return new StateSnapshot(message.getTerm(), message.getIndex(), state);
     }
 
-    private static ManagerRoster roster(ManagerSnapshot message, @Nullable BootstrapRecord founding) {
+    private static ManagerRoster roster(ManagerSnapshot message, @Nullable BootstrapRecord bootstrapRecord) {
         if (message.hasManagers()) {
             return RosterMessages.fromMessage(message.getManagers());
         }
-        return founding == null ? ManagerRoster.NONE : ManagerRoster.founded(founding.managers());
+        return bootstrapRecord == null ? ManagerRoster.NONE : ManagerRoster.initial(bootstrapRecord.managers());
     }
 }

@@ -16,7 +16,7 @@ import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.command.RegisterServer;
 
-/** Parts of the state in messages; commands, events and snapshots share them. */
+/** Converts parts of the state to and from the protobuf messages that commands, events and snapshots share. */
 public final class StateMessages {
 
     private StateMessages() {}
@@ -59,18 +59,18 @@ public final class StateMessages {
                 levelHighest);
     }
 
-    /** The message of a founding. */
-    public static StoredFounding toMessage(BootstrapRecord founding) {
+    /** The message of a bootstrap record. */
+    public static StoredFounding toMessage(BootstrapRecord bootstrapRecord) {
         StoredFounding.Builder message = StoredFounding.newBuilder()
-                .setClusterId(IdMessages.toBytes(founding.cluster()))
-                .setGroupId(IdMessages.toBytes(founding.managerGroup()))
-                .setSettings(toMessage(founding.settings()));
-        founding.managers().forEach(manager -> message.addManagers(ShardMapMessages.toMessage(manager)));
+                .setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
+                .setGroupId(IdMessages.toBytes(bootstrapRecord.managerGroup()))
+                .setSettings(toMessage(bootstrapRecord.settings()));
+        bootstrapRecord.managers().forEach(manager -> message.addManagers(ShardMapMessages.toMessage(manager)));
         return message.build();
     }
 
     /**
-     * The founding in a message.
+     * The bootstrap record in a message.
      *
      * @throws IllegalArgumentException if it is not a valid one
      * @throws io.ringkv.common.error.RingKvException {@code MALFORMED_FRAME} if an id or record in it is not valid

@@ -4,7 +4,7 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * The state after one entry of the log.
+ * The replicated state at one position of the log.
  *
  * @param term Raft term of the last entry applied
  * @param index Raft index of the last entry applied

@@ -1,8 +1,8 @@
 package io.ringkv.manager.log;
 
 /**
- * Bytes of the manager's log or snapshot are damaged, or of a format, level or type that this software does not know. The
- * member must stop: going on without them would make it differ from the others.
+ * Signals that the manager's log or snapshot is damaged, or has a format, level or type that this version does not
+ * know. The member must stop, because skipping the data would make it diverge from the others.
  */
 public final class UnreadableLogException extends RuntimeException {
 

@@ -1,6 +1,6 @@
 /**
- * The manager's log and snapshots as bytes: format 1. Strict on purpose: whatever these codecs do not understand completely
- * stops the member, because a member that skips what others apply is no longer a copy of them.
+ * Codecs for the manager's log and snapshots (format 1). They are deliberately strict: anything that they do not fully
+ * understand stops the member, because a member that skips what others apply is no longer a replica of them.
  */
 @NullMarked
 package io.ringkv.manager.log;

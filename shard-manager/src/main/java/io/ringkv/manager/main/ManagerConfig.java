@@ -16,16 +16,16 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What one manager process is told.
+ * The configuration of one manager process.
  *
- * @param dataDirectory where it keeps everything; made if missing
- * @param bootIds tells runs of the host apart
- * @param label its name for people; empty to be given one when the cluster is created
- * @param join client addresses of any processes of a cluster in which it shall stand by; empty for one that waits to found one
+ * @param dataDirectory holds all its files; created if missing
+ * @param bootIds identifies each boot of the host
+ * @param label its display name; empty to be given one when the cluster is created
+ * @param join client addresses of any processes of a cluster to join as a standby; empty to wait for a bootstrap
  * @param listenHost address to listen on
  * @param advertiseHost host under which others reach it; fixed once the cluster exists
  * @param ports to listen on; 0 for any free one, and for the former one after a restart
- * @param liveness how long servers may be silent
+ * @param liveness heartbeat timeouts of servers
  * @param operations how operations are started and driven
  * @param members when members of the manager group are replaced
  * @param electionTimeoutMinMillis a member that hears no leader for so long may call an election
@@ -95,7 +95,7 @@ public record ManagerConfig(
                 3_000);
     }
 
-    /** The same with a name for people. */
+    /** The same with a display name. */
     public ManagerConfig withLabel(String newLabel) {
         return with(copy -> copy.label = newLabel);
     }
@@ -110,7 +110,7 @@ public record ManagerConfig(
         return with(copy -> copy.ports = new Ports(client, peer, raft));
     }
 
-    /** The same with other limits of silence. */
+    /** The same with other heartbeat timeouts. */
     public ManagerConfig withLiveness(LivenessLimits limits) {
         return with(copy -> copy.liveness = limits);
     }
@@ -149,7 +149,7 @@ public record ManagerConfig(
         return copy.toConfig();
     }
 
-    /** A configuration of which parts that may be other ones are exchanged. */
+    /** A mutable copy, used by the {@code with...} methods. */
     private static final class Copy {
         private final ManagerConfig original;
         private BootIdSource bootIds;

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What this process tells the leading manager of itself, and what it makes of the answers. Used on the control thread. */
+/**
+ * Supplies the content of this manager's heartbeats to the leading manager, and acts on the replies. Used on the
+ * control thread.
+ */
 final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerHeartbeatListener.class);
@@ -51,12 +54,12 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     private List<String> remembered = List.of();
 
     /**
-     * An attendance.
+     * Creates the listener.
      *
      * @param worker waits for the disk; one thread with a bounded queue
-     * @param record this manager as it says of itself
-     * @param shallJoin it stands by also while it belongs to no cluster
-     * @param gone is completed when this is no member any more
+     * @param record this manager's description of itself
+     * @param shallJoin whether it registers as a standby even while it belongs to no cluster
+     * @param gone is completed when this is no longer a member
      * @param failure is completed when it must not take part
      */
     ManagerHeartbeatListener(
@@ -88,14 +91,14 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     private List<HostPort> given(List<HostPort> configured) {
         Set<HostPort> all = new LinkedHashSet<>(configured);
         addresses.all().stream().map(HostPort::parse).forEach(all::add);
-        BootstrapRecord founding = directory.identity().founding();
-        if (founding != null) {
-            founding.managers().forEach(manager -> all.add(HostPort.parse(manager.clientAddress())));
+        BootstrapRecord bootstrapRecord = directory.identity().bootstrapRecord();
+        if (bootstrapRecord != null) {
+            bootstrapRecord.managers().forEach(manager -> all.add(HostPort.parse(manager.clientAddress())));
         }
         return List.copyOf(all);
     }
 
-    /** A member writes down who it could ask, should it come back when all others have been replaced. */
+    /** Stores addresses that this member can ask if it restarts after all other members have been replaced. */
     private void remember(ClusterState state) {
         List<String> all = new ArrayList<>();
         state.managers().members().forEach(manager -> all.add(manager.clientAddress()));
@@ -109,28 +112,28 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         }
     }
 
-    /** Says that this manager is there, from now on. */
+    /** Starts sending heartbeats. */
     void begin(List<HostPort> configured, HostPort address, MemberCalls calls, ScheduledExecutorService thread) {
         given = given(configured);
-        ManagerHeartbeatSender attendant = new ManagerHeartbeatSender(this::self, calls, given, address, this, thread);
+        ManagerHeartbeatSender sender = new ManagerHeartbeatSender(this::self, calls, given, address, this, thread);
         Threads.repeat(
                 thread,
                 () -> {
                     ClusterState state = raft.state();
                     if (state.exists()) {
-                        attendant.learn(state.shardMap(), state.managers().standbys());
+                        sender.learn(state.shardMap(), state.managers().standbys());
                         remember(state);
                     }
-                    attendant.tick();
+                    sender.tick();
                 },
                 ManagerHeartbeatSender.TICK_MILLIS);
     }
 
-    /** What to say; null while there is nothing to say. */
+    /** The content of the next heartbeat; null if none is to be sent. */
     ManagerHeartbeatSender.@Nullable Self self() {
         ManagerIdentity identity = directory.identity();
-        boolean isSomebody = identity.cluster() != null || shallJoin;
-        if (!isSomebody || identity.isGone() || raft.leadership().isLeader()) {
+        boolean hasCluster = identity.cluster() != null || shallJoin;
+        if (!hasCluster || identity.isGone() || raft.leadership().isLeader()) {
             return null;
         }
         return new ManagerHeartbeatSender.Self(
@@ -144,7 +147,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     @Override
     public void registered(ClusterId cluster, ManagerRecord known, List<String> answering) {
         onWorker(() -> {
-            membership.standsBy(cluster, known);
+            membership.storeRegistration(cluster, known);
             addresses.write(answering);
         });
     }
@@ -164,12 +167,13 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     @Override
     public void gone() {
         LOG.warn(
-                "event=manager-gone manager={} reason=\"it was replaced while it was away; it stands by under a new id\"",
+                "event=manager-replaced manager={} reason=\"it was replaced while it was unreachable"
+                        + " and becomes a standby with a new id\"",
                 directory.identity().id());
         List<String> known = given.stream().map(HostPort::toString).toList();
         onWorker(() -> {
             if (addresses.all().isEmpty()) {
-                // All that its next life begins with.
+                // These addresses are all that it keeps after its identity is reset.
                 addresses.write(known);
             }
             membership.isGone();
@@ -188,7 +192,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         try {
             worker.execute(work);
         } catch (RejectedExecutionException e) {
-            LOG.info("event=attendance-deferred reason=\"{}\"", e.getMessage());
+            LOG.info("event=manager-heartbeat-deferred reason=\"{}\"", e.getMessage());
         }
     }
 }

@@ -5,7 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.raft.ManagerRaft;
 
-/** What one manager knows, as gauges. They are read when somebody asks for them. */
+/** Registers the gauges of one manager. Their values are computed when they are read. */
 final class ManagerMetrics {
 
     private ManagerMetrics() {}
@@ -15,19 +15,19 @@ final class ManagerMetrics {
                 .description("1 while this manager leads its group")
                 .register(registry);
         Gauge.builder("ringkv_manager_term", raft, of -> of.leadership().term())
-                .description("Raft term of the manager group as seen here")
+                .description("Raft term of the manager group as seen by this manager")
                 .register(registry);
         Gauge.builder("ringkv_ring_epoch", raft, of -> of.state().ringEpoch())
-                .description("Number of the newest shard map applied here")
+                .description("Ring epoch of the latest shard map that this manager has applied")
                 .register(registry);
         Gauge.builder("ringkv_shards", raft, of -> of.state().shards().size())
-                .description("Shards of the cluster")
+                .description("Number of shards in the cluster")
                 .register(registry);
         for (ServerState state : ServerState.values()) {
             if (state != ServerState.SUSPECT) {
                 Gauge.builder("ringkv_servers", raft, of -> servers(of, state))
                         .tag("state", state.name())
-                        .description("Servers by the state that is logged of them")
+                        .description("Servers by their state in the manager's log")
                         .register(registry);
             }
         }

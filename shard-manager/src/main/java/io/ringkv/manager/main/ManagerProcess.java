@@ -57,7 +57,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One manager, running: data directory, Raft, control and doors, wired together. Several may run in one JVM.
+ * A running manager: wires together the data directory, Raft, the control loops and the gRPC services. Several may run
+ * in one JVM.
  *
  * <p>Threading: made and closed by one thread at a time; the rest may be called by any.
  */
@@ -71,7 +72,7 @@ public final class ManagerProcess implements AutoCloseable {
     private static final String LOG_DIRECTORY = "raft";
 
     private final ManagerConfig config;
-    private final ManagerSelfDescription introduction;
+    private final ManagerSelfDescription selfDescription;
     private final CloseStack closing;
     private final ShardMapPublisher maps = new ShardMapPublisher();
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
@@ -84,7 +85,7 @@ public final class ManagerProcess implements AutoCloseable {
     private final MemberControl members;
     private final ChannelCache channels;
     private final ScheduledExecutorService controlThread;
-    private volatile boolean stopsInOrder;
+    private volatile boolean stopsCleanly;
     private volatile @Nullable ManagerRecord address;
 
     private ManagerProcess(ManagerConfig config, NanoClock clock, InstantSource wallClock, CloseStack closing)
@@ -97,9 +98,9 @@ public final class ManagerProcess implements AutoCloseable {
                 new ManagerIdentityFormat(),
                 () -> ManagerIdentity.fresh(newManagerId(random))));
         Quarantine.begin(directory, directory.resolve(LOG_DIRECTORY), () -> newManagerId(random));
-        this.introduction = new ManagerSelfDescription(directory, config.label(), this::self, clock);
+        this.selfDescription = new ManagerSelfDescription(directory, config.label(), this::self, clock);
         ManagerRecord known = directory.identity().record();
-        if (directory.identity().founding() != null) {
+        if (directory.identity().bootstrapRecord() != null) {
             directory.checkLabel(known == null ? "" : known.label(), config.label());
         }
         if (known == null) {
@@ -115,9 +116,9 @@ public final class ManagerProcess implements AutoCloseable {
         this.loops = closing.add(config.eventLoops().get());
         this.raft = ManagerRaft.start(directory.identity().id(), ratis(ports.raft()), clock, new Events());
         closing.add(() -> {
-            // If the log cannot be closed in order, the marker stays.
+            // If the log cannot be closed cleanly, the marker stays.
             raft.close();
-            if (stopsInOrder) {
+            if (stopsCleanly) {
                 marker.end();
             }
         });
@@ -140,13 +141,13 @@ public final class ManagerProcess implements AutoCloseable {
                 raft.members(),
                 new MemberCalls(channels),
                 control::isActing,
-                control::hearsNobody,
+                control::isIsolated,
                 wallClock,
                 clock,
                 controlThread);
         Membership membership =
-                new Membership(directory, raft, marker, control::setFounding, () -> gone.complete(null));
-        openDoors(ports, membership);
+                new Membership(directory, raft, marker, control::setBootstrapRecord, () -> gone.complete(null));
+        openPorts(ports, membership);
         control.start();
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
         Threads.repeat(controlThread, raft::tend, TEND_MILLIS);
@@ -155,8 +156,7 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts a manager with the clocks of the machine. Returns once its doors are open; whether the group has a leader is
-     * another question.
+     * Starts a manager with the system clocks. Returns once its ports are open; the group may not have a leader yet.
      *
      * @throws RingKvException with a code that says what is wrong: {@code PORT_IN_USE}, {@code DATA_DIRECTORY_LOCKED},
      *     {@code DATA_DIRECTORY_FOREIGN}, {@code DATA_DIRECTORY_UNREADABLE}, {@code ADDRESS_CHANGED}
@@ -166,7 +166,7 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     /**
-     * The same with other sources of what the machine tells.
+     * The same with the given clocks and meter registry.
      *
      * @param clock measures
      * @param wallClock time of day, for the log
@@ -208,7 +208,7 @@ public final class ManagerProcess implements AutoCloseable {
                 .withFreeSpaceMinBytes(config.freeSpaceMinBytes());
     }
 
-    private void openDoors(Ports ports, Membership membership) {
+    private void openPorts(Ports ports, Membership membership) {
         ExecutorService worker = new ThreadPoolExecutor(
                 0,
                 1,
@@ -217,7 +217,7 @@ public final class ManagerProcess implements AutoCloseable {
                 new ArrayBlockingQueue<>(BOOTSTRAP_QUEUE),
                 Threads.named("manager-bootstrap"));
         closing.add(() -> Threads.interrupt(worker));
-        introduction.begin(controlThread, worker);
+        selfDescription.begin(controlThread, worker);
         Bootstrap bootstrap = new Bootstrap(
                 membership,
                 this::self,
@@ -245,11 +245,11 @@ public final class ManagerProcess implements AutoCloseable {
                 Threads.named("manager-answers"),
                 (task, full) -> {
                     throw new RingKvException(
-                            ErrorCode.OVERLOADED, ANSWER_QUEUE + " questions wait for an answer, as many as may");
+                            ErrorCode.OVERLOADED, ANSWER_QUEUE + " queries are already queued, which is the limit");
                 });
         closing.add(() -> Threads.interrupt(answers));
-        ClusterService cluster =
-                closing.add(new ClusterService(control, members, maps, introduction::identity, loops.next(), channels));
+        ClusterService cluster = closing.add(
+                new ClusterService(control, members, maps, selfDescription::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
         peer.serve(new CoordinationService(control, members, new JoinPreparation(membership, addresses::write, worker))
                 .bindService());
@@ -269,8 +269,8 @@ public final class ManagerProcess implements AutoCloseable {
                         addresses,
                         maps,
                         worker,
-                        introduction::record,
-                        // One that was replaced has addresses of its former life.
+                        selfDescription::record,
+                        // A manager that was replaced still has the addresses from before its identity was reset.
                         !config.join().isEmpty() || !addresses.all().isEmpty(),
                         gone,
                         failure)
@@ -281,8 +281,8 @@ public final class ManagerProcess implements AutoCloseable {
         return new HostPort(config.advertiseHost(), port).toString();
     }
 
-    private Listener listen(String door, int port) {
-        return closing.add(Listener.listen(door, config.listenHost(), port, Limits.MAX_FRAME_BYTES, loops));
+    private Listener listen(String portName, int port) {
+        return closing.add(Listener.listen(portName, config.listenHost(), port, Limits.MAX_FRAME_BYTES, loops));
     }
 
     private static ProcessAddresses addressesOf(ManagerRecord manager) {
@@ -320,28 +320,28 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     /**
-     * Completes when this manager has learned that it is no member any more, and written that down: the process should close
-     * it and start it again in the same directory, where it then stands by under a new id.
+     * Completes when this manager has learned that it is no longer a member, and written that down: the process should
+     * close it and start it again in the same directory, where it then stands by under a new id.
      */
     public CompletableFuture<Void> gone() {
         return gone;
     }
 
-    /** Stops in good order: leadership goes to another member first, bounded in time. */
+    /** Stops gracefully: first transfers leadership to another member, with a timeout. */
     @Override
     public void close() {
         raft.handLeadershipAway(config.stopTimeoutMillis());
-        stopsInOrder = true;
+        stopsCleanly = true;
         closeNow();
     }
 
-    /** Stops at once: the other members notice by silence. */
+    /** Stops immediately; the other members notice through their election timeout. */
     public void closeNow() {
         closing.close();
         LOG.info("event=manager-stopped manager={}", directory.identity().id());
     }
 
-    /** From Raft to the rest. */
+    /** Forwards Raft's notifications to the other components. */
     private final class Events implements ManagerRaft.Listener {
 
         @Override

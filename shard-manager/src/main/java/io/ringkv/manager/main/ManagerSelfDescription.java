@@ -19,7 +19,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
-/** What a manager says of itself to whoever asks. Thread-safe; answers touch no disk, which may hang. */
+/** Builds a manager's reply to identify requests. Thread-safe; replies never touch the disk, which may hang. */
 final class ManagerSelfDescription {
     private static final long MEASURE_MILLIS = 30_000;
     private static final long NANOS_PER_MILLI = 1_000_000;
@@ -89,7 +89,7 @@ final class ManagerSelfDescription {
         return record.build();
     }
 
-    /** All that it says. */
+    /** The complete reply. */
     ProcessIdentity identity() {
         ClusterId cluster = directory.identity().cluster();
         DiskSpace space = disk;

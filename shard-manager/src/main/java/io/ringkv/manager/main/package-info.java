@@ -1,4 +1,6 @@
-/** The manager as a process: configuration, start, stop, and its command. The only place that reads clocks and randomness. */
+/**
+ * The manager process: configuration, startup and shutdown. The only package that reads system clocks and randomness.
+ */
 @NullMarked
 package io.ringkv.manager.main;
 

@@ -13,9 +13,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the leader of the managers may be, as far as a manager knows that does not lead: by what it was told, by the map it
- * has, and by whoever answers. Members are asked in turn; when a whole round was of no use, any process of the cluster is
- * asked for a newer map: the members it knew may all have been replaced. Pure bookkeeping, not thread-safe.
+ * Chooses the address at which a follower or standby looks for the leading manager, based on configured addresses, the
+ * shard map and replies. It tries the members in turn. After a whole round has failed it asks any process of the
+ * cluster for a newer map, because all members that it knew may have been replaced. Pure bookkeeping; not thread-safe.
  */
 final class ManagerFinder {
 
@@ -26,7 +26,7 @@ final class ManagerFinder {
     private List<HostPort> sources = List.of();
     private @Nullable HostPort leader;
     private int turn;
-    private int fruitless;
+    private int failedAttempts;
     private long ringEpoch;
     private @Nullable RingKvException foreign;
 
@@ -52,13 +52,13 @@ final class ManagerFinder {
         }
         ringEpoch = map.ringEpoch();
         members = map.managers();
-        Set<HostPort> doors = new LinkedHashSet<>();
+        Set<HostPort> peerAddresses = new LinkedHashSet<>();
         Set<HostPort> clients = new LinkedHashSet<>();
         List<ManagerRecord> all = new ArrayList<>(map.managers());
         all.addAll(standbys);
         for (ManagerRecord manager : all) {
             if (!manager.clientAddress().equals(self.toString())) {
-                doors.add(HostPort.parse(manager.peerAddress()));
+                peerAddresses.add(HostPort.parse(manager.peerAddress()));
                 clients.add(HostPort.parse(manager.clientAddress()));
             }
         }
@@ -67,15 +67,15 @@ final class ManagerFinder {
                 clients.add(HostPort.parse(server.clientAddress()));
             }
         }
-        managers = List.copyOf(doors);
+        managers = List.copyOf(peerAddresses);
         sources = List.copyOf(clients);
     }
 
-    /** The member whose peer door this is, by the map; null if it names none. */
+    /** The member with this peer address according to the map; null if there is none. */
     @Nullable
-    ManagerRecord memberAt(HostPort peerDoor) {
+    ManagerRecord memberAt(HostPort peerAddress) {
         return members.stream()
-                .filter(member -> member.peerAddress().equals(peerDoor.toString()))
+                .filter(member -> member.peerAddress().equals(peerAddress.toString()))
                 .findFirst()
                 .orElse(null);
     }
@@ -85,23 +85,23 @@ final class ManagerFinder {
         return ringEpoch;
     }
 
-    /** Peer door to ask next; null if a map should be asked for first. */
+    /** The peer address to try next; null if a map should be fetched first. */
     @Nullable
     HostPort manager() {
         if (leader != null) {
             return leader;
         }
-        return managers.isEmpty() || fruitless >= managers.size() ? null : managers.get(turn % managers.size());
+        return managers.isEmpty() || failedAttempts >= managers.size() ? null : managers.get(turn % managers.size());
     }
 
-    /** Client door to ask for a map; null if nobody is known. */
+    /** The client address from which to fetch a map; null if none is known. */
     @Nullable
     HostPort source() {
         List<HostPort> all = addresses();
         return all.isEmpty() ? null : all.get(turn % all.size());
     }
 
-    /** All client addresses at which somebody of the cluster may answer, best first. */
+    /** All client addresses at which a process of the cluster may answer, best first. */
     List<HostPort> addresses() {
         Set<HostPort> all = new LinkedHashSet<>(sources);
         all.addAll(given);
@@ -110,53 +110,53 @@ final class ManagerFinder {
     }
 
     /** The one that was asked leads. */
-    void isLeader(HostPort peerDoor) {
-        leader = peerDoor;
-        fruitless = 0;
+    void isLeader(HostPort peerAddress) {
+        leader = peerAddress;
+        failedAttempts = 0;
     }
 
-    /** Somebody said who leads. */
-    void redirected(HostPort peerDoor) {
-        leader = peerDoor;
-        fruitless++;
+    /** A reply named the leader. */
+    void redirected(HostPort peerAddress) {
+        leader = peerAddress;
+        failedAttempts++;
     }
 
-    /** The one that was asked was of no use. */
-    void fruitless() {
+    /** The last attempt failed. */
+    void attemptFailed() {
         leader = null;
         turn++;
-        fruitless++;
+        failedAttempts++;
     }
 
     /**
-     * The one that was asked belongs to another cluster, which is a mistake beside others: a stranger may have the address of
-     * one that is gone. Alone it is the answer.
+     * The process that was asked belongs to another cluster. That is not fatal by itself, because it may have taken
+     * over the address of a departed process.
      *
-     * @return why this manager can join nobody, if it was asked of everybody in vain and no manager is known; else null
+     * @return why this manager cannot join, if all addresses were tried in vain and no manager is known; otherwise null
      */
     @Nullable
-    RingKvException stranger(RingKvException refusal) {
+    RingKvException foreignCluster(RingKvException refusal) {
         foreign = refusal;
-        return noneButStrangers();
+        return failedOrOnlyForeign();
     }
 
-    /** The same when the one that was asked was of no use for another reason. */
+    /** The same when the last attempt failed for another reason. */
     @Nullable
-    RingKvException noneButStrangers() {
-        fruitless();
-        if (!managers.isEmpty() || fruitless < addresses().size()) {
+    RingKvException failedOrOnlyForeign() {
+        attemptFailed();
+        if (!managers.isEmpty() || failedAttempts < addresses().size()) {
             return null;
         }
         RingKvException reason = foreign;
         foreign = null;
-        fruitless = 0;
+        failedAttempts = 0;
         return reason;
     }
 
     /** A map was found: its members are worth asking, all of them. */
     void found() {
         leader = null;
-        fruitless = 0;
+        failedAttempts = 0;
         foreign = null;
     }
 }

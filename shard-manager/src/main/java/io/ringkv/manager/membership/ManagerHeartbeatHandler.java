@@ -22,8 +22,9 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers managers that say they are there. One that has a log and is in no book any more is told that it is gone, however
- * far this leader's state has come: see {@link ManagerRoster#isGone}. Belongs to the control thread.
+ * Handles heartbeats from other managers. A manager that has a log but is no longer in the roster is told that it was
+ * removed, which is safe even if this leader's state is behind: see {@link ManagerRoster#isGone}. Confined to the
+ * control thread.
  */
 final class ManagerHeartbeatHandler {
 
@@ -35,26 +36,26 @@ final class ManagerHeartbeatHandler {
         this.proposer = proposer;
     }
 
-    /** @param duties null if this manager does not lead */
-    CompletionStage<AttendReply> attend(AttendRequest request, @Nullable MembershipController duties) {
+    /** @param controller null if this manager does not lead */
+    CompletionStage<AttendReply> attend(AttendRequest request, @Nullable MembershipController controller) {
         AttendReply.Builder reply = AttendReply.newBuilder();
         try {
             ClusterState state = log.state();
             if (!state.exists()) {
                 throw new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
             }
-            ClusterId own = state.requireFounding().cluster();
+            ClusterId own = state.requireBootstrapRecord().cluster();
             ClusterId claimed = IdMessages.optionalClusterId(request.getClusterId());
             if (claimed != null && !claimed.equals(own)) {
                 throw new RingKvException(
                         ErrorCode.WRONG_CLUSTER,
                         "This manager belongs to cluster " + own + ", the other to " + claimed);
             }
-            if (duties == null) {
+            if (controller == null) {
                 return done(notLeader(state.managers(), reply));
             }
             reply.setClusterId(IdMessages.toBytes(own));
-            return known(request, state, duties, reply);
+            return known(request, state, controller, reply);
         } catch (RingKvException e) {
             return done(reply.setRefusal(FailureStatus.toMessage(e)));
         } catch (IllegalArgumentException e) {
@@ -77,15 +78,15 @@ final class ManagerHeartbeatHandler {
     }
 
     private CompletionStage<AttendReply> known(
-            AttendRequest request, ClusterState state, MembershipController duties, AttendReply.Builder reply) {
+            AttendRequest request, ClusterState state, MembershipController controller, AttendReply.Builder reply) {
         ManagerRoster roster = state.managers();
         ManagerId id = IdMessages.managerId(request.getManager().getManagerId());
         if (roster.dismissed().contains(id) && roster.manager(id) == null) {
             throw new RingKvException(ErrorCode.MANAGER_REMOVED, "Manager " + id + " was removed from the cluster");
         }
         if (roster.manager(id) != null || roster.isChanging(id)) {
-            duties.heard(id);
-            duties.reportedVersion(id, request.getVersion());
+            controller.heard(id);
+            controller.reportedVersion(id, request.getVersion());
         }
         if (roster.member(id) != null || roster.isChanging(id)) {
             return done(answer(request, state, id, reply));
@@ -95,7 +96,7 @@ final class ManagerHeartbeatHandler {
         }
         RegisterStandby registration = RosterMessages.registration(request.getManager());
         if (registration.decide(state).events().isEmpty() && roster.standby(id) != null) {
-            // As it is in the books: nothing to log, every second.
+            // The roster is already up to date: avoid a log entry every second.
             return done(answer(request, state, id, reply));
         }
         return proposer.propose(registration, 0, 0)

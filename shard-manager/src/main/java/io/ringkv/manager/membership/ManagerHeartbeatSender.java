@@ -24,10 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a manager that does not lead known to the one that does: a standby registers and follows the shard map; a member
- * learns if it is one no more, which Raft does not tell it. One call is under way at a time.
+ * Sends heartbeats from a follower or standby to the leading manager. Through them a standby registers and follows the
+ * shard map, and a member learns that it was removed, which Raft does not tell it. One call is in flight at a time.
  *
- * <p>Belongs to the control thread.
+ * <p>Confined to the control thread.
  */
 public final class ManagerHeartbeatSender {
 
@@ -37,7 +37,7 @@ public final class ManagerHeartbeatSender {
     private static final Logger LOG = LoggerFactory.getLogger(ManagerHeartbeatSender.class);
 
     /**
-     * What a manager says of itself.
+     * The content of a heartbeat.
      *
      * @param cluster it belongs to; null before
      * @param record as in the message; its label may be empty
@@ -52,21 +52,23 @@ public final class ManagerHeartbeatSender {
             long preparedBy,
             @Nullable ManagerRecord leader) {}
 
-    /** What becomes of it. Called on the control thread; must not wait. */
+    /** Receives the results of heartbeats. Called on the control thread; must not block. */
     public interface Listener {
-        /** It is in the books under this record; somebody answers at these client addresses. */
+        /**
+         * This manager is in the roster under this record; processes of the cluster answer at these client addresses.
+         */
         void registered(ClusterId cluster, ManagerRecord record, List<String> addresses);
 
         /** There is a newer map. */
         void mapChanged(ShardMap map);
 
-        /** This one leads, perhaps. */
+        /** This manager is probably the leader. */
         void leaderSeen(ManagerRecord leader);
 
-        /** It is no member any more. */
+        /** It is no longer a member. */
         void gone();
 
-        /** It must not take part, for good. */
+        /** This manager is permanently refused. */
         void refused(RingKvException reason);
     }
 
@@ -82,9 +84,9 @@ public final class ManagerHeartbeatSender {
     private String lastDeclined = "";
 
     /**
-     * An attendant that does nothing until it is ticked.
+     * A sender that does nothing until it is ticked.
      *
-     * @param self what to say; null while there is nothing to say, as this manager leads or waits for a bootstrap
+     * @param self the content of a heartbeat; null while this manager leads or waits for a bootstrap
      * @param given client addresses of any processes of the cluster
      * @param address client address of this manager
      * @param thread the control thread
@@ -108,7 +110,7 @@ public final class ManagerHeartbeatSender {
         finder.learn(map, standbys);
     }
 
-    /** Time to say that it is there. */
+    /** Sends a heartbeat unless one is in flight. */
     public void tick() {
         if (!isCalling && !isOver) {
             Self now = self.get();
@@ -119,7 +121,7 @@ public final class ManagerHeartbeatSender {
     }
 
     private void step(Self now) {
-        // One that was removed goes on following a leader of the past: every second try goes elsewhere.
+        // A removed member keeps following an old leader, so every second attempt goes to another address.
         ManagerRecord followed = now.leader();
         boolean asksFollowed = followed != null && !wasFollowed;
         wasFollowed = asksFollowed;
@@ -168,7 +170,7 @@ public final class ManagerHeartbeatSender {
                 finder.redirected(HostPort.parse(reply.getLeader().getPeerAddress()));
                 listener.leaderSeen(ShardMapMessages.fromMessage(reply.getLeader()));
             } else {
-                finder.fruitless();
+                finder.attemptFailed();
             }
         } else if (reply.getGone()) {
             isOver = true;
@@ -199,7 +201,7 @@ public final class ManagerHeartbeatSender {
                     finder.addresses().stream().map(HostPort::toString).toList());
             if (!registeredAs.equals(record.label())) {
                 registeredAs = record.label();
-                LOG.info("event=manager-known label={} manager={}", record.label(), record.id());
+                LOG.info("event=manager-registered label={} manager={}", record.label(), record.id());
             }
         }
     }
@@ -220,8 +222,9 @@ public final class ManagerHeartbeatSender {
 
     private void failed(RingKvException failure) {
         Self now = self.get();
-        RingKvException reason =
-                failure.code() == ErrorCode.WRONG_CLUSTER ? finder.stranger(failure) : finder.noneButStrangers();
+        RingKvException reason = failure.code() == ErrorCode.WRONG_CLUSTER
+                ? finder.foreignCluster(failure)
+                : finder.failedOrOnlyForeign();
         if (reason != null && now != null && !now.isPrepared()) {
             isOver = true;
             listener.refused(reason);
@@ -240,8 +243,8 @@ public final class ManagerHeartbeatSender {
                 }
             } catch (RuntimeException e) {
                 // A reply that makes no sense: the next one may.
-                LOG.warn("event=attendance-failed reason=\"{}\"", e.getMessage());
-                finder.fruitless();
+                LOG.warn("event=manager-heartbeat-failed reason=\"{}\"", e.getMessage());
+                finder.attemptFailed();
             }
         }));
     }

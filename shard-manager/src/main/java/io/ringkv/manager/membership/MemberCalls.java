@@ -16,7 +16,7 @@ import io.ringkv.rpc.support.Unary;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Calls between managers about who is one. Safe for use by any thread. */
+/** Makes the membership calls between managers. Thread-safe. */
 public class MemberCalls {
 
     private static final long ANSWER_MILLIS = 2_000;
@@ -29,30 +29,30 @@ public class MemberCalls {
         this.channels = channels;
     }
 
-    CompletableFuture<AttendReply> attend(HostPort peerDoor, AttendRequest request) {
+    CompletableFuture<AttendReply> attend(HostPort peerAddress, AttendRequest request) {
         return Unary.call(
-                CoordinationGrpc.newStub(channels.to(peerDoor)).withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
-                        ::attend,
+                CoordinationGrpc.newStub(channels.to(peerAddress))
+                        .withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)::attend,
                 request);
     }
 
-    CompletableFuture<PrepareMemberReply> prepare(HostPort peerDoor, PrepareMemberRequest request) {
+    CompletableFuture<PrepareMemberReply> prepare(HostPort peerAddress, PrepareMemberRequest request) {
         return Unary.call(
-                CoordinationGrpc.newStub(channels.to(peerDoor)).withDeadlineAfter(PREPARE_MILLIS, TimeUnit.MILLISECONDS)
-                        ::prepareMember,
+                CoordinationGrpc.newStub(channels.to(peerAddress))
+                        .withDeadlineAfter(PREPARE_MILLIS, TimeUnit.MILLISECONDS)::prepareMember,
                 request);
     }
 
-    CompletableFuture<GetShardMapReply> shardMap(HostPort clientDoor, GetShardMapRequest request) {
+    CompletableFuture<GetShardMapReply> shardMap(HostPort clientAddress, GetShardMapRequest request) {
         return Unary.call(
-                ClusterGrpc.newStub(channels.to(clientDoor)).withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                ClusterGrpc.newStub(channels.to(clientAddress)).withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
                         ::getShardMap,
                 request);
     }
 
-    CompletableFuture<ProcessIdentity> identify(HostPort clientDoor) {
+    CompletableFuture<ProcessIdentity> identify(HostPort clientAddress) {
         return Unary.call(
-                ClusterGrpc.newStub(channels.to(clientDoor)).withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
+                ClusterGrpc.newStub(channels.to(clientAddress)).withDeadlineAfter(ANSWER_MILLIS, TimeUnit.MILLISECONDS)
                         ::identify,
                 IdentifyRequest.getDefaultInstance());
     }

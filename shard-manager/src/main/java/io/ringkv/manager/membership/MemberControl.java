@@ -37,10 +37,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks after the members of the manager group while this manager leads it, and answers those who are or want to be one.
+ * Manages the membership of the manager group while this manager leads it, and handles requests from members and
+ * standbys.
  *
- * <p>Threading: everything happens on the control thread, which is handed in. The public methods may be called by any thread,
- * {@link #tick} by the control thread; they queue up for it, a bounded number of them.
+ * <p>Threading: everything happens on the control thread, which is handed in. The public methods may be called by any
+ * thread, {@link #tick} by the control thread; they queue up for it, a bounded number of them.
  */
 public final class MemberControl {
 
@@ -56,25 +57,25 @@ public final class MemberControl {
     private final MemberGroup group;
     private final MemberCalls calls;
     private final BooleanSupplier isActing;
-    private final BooleanSupplier hearsNobody;
+    private final BooleanSupplier isIsolated;
     private final InstantSource wallClock;
     private final NanoClock clock;
     private final ScheduledExecutorService thread;
-    private final MembershipAdminHandler desk;
-    private final ManagerHeartbeatHandler attendDesk;
+    private final MembershipAdminHandler handler;
+    private final ManagerHeartbeatHandler heartbeatHandler;
     private final AtomicInteger pending = new AtomicInteger();
 
     // Control thread only.
-    private @Nullable MembershipController duties;
+    private @Nullable MembershipController controller;
     private long lastTickNanos;
 
     /**
      * A control that does nothing until it is ticked.
      *
      * @param isActing whether the log of this manager is the newest of the cluster; asked on the control thread
-     * @param hearsNobody whether no server has reached this manager for long; likewise
-     * @param wallClock time of day for the log, for people
-     * @param thread the control thread; whoever made it ends it
+     * @param isIsolated whether no server has reached this manager for long; likewise
+     * @param wallClock time of day for log entries; informational only
+     * @param thread the control thread; the caller shuts it down
      */
     public MemberControl(
             ManagerId self,
@@ -83,7 +84,7 @@ public final class MemberControl {
             MemberGroup group,
             MemberCalls calls,
             BooleanSupplier isActing,
-            BooleanSupplier hearsNobody,
+            BooleanSupplier isIsolated,
             InstantSource wallClock,
             NanoClock clock,
             ScheduledExecutorService thread) {
@@ -93,16 +94,16 @@ public final class MemberControl {
         this.group = group;
         this.calls = calls;
         this.isActing = isActing;
-        this.hearsNobody = hearsNobody;
+        this.isIsolated = isIsolated;
         this.wallClock = wallClock;
         this.clock = clock;
         this.thread = thread;
-        this.desk = new MembershipAdminHandler(limits, log, group, calls, this::propose, thread);
-        this.attendDesk = new ManagerHeartbeatHandler(log, this::propose);
+        this.handler = new MembershipAdminHandler(limits, log, group, calls, this::propose, thread);
+        this.heartbeatHandler = new ManagerHeartbeatHandler(log, this::propose);
         this.lastTickNanos = clock.nanos();
     }
 
-    /** Time went on. */
+    /** Advances time. */
     public void tick() {
         long now = clock.nanos();
         long elapsedMillis = (now - lastTickNanos) / NANOS_PER_MILLI;
@@ -110,19 +111,19 @@ public final class MemberControl {
         MembershipController leading = leading();
         if (leading != null && isActing.getAsBoolean()) {
             leading.tick(elapsedMillis, log.state().managers());
-            if (hearsNobody.getAsBoolean()) {
-                leading.giveWay();
+            if (isIsolated.getAsBoolean()) {
+                leading.handOverLeadership();
             }
         }
     }
 
-    /** The duties of the present leadership; null if this manager does not lead. */
+    /** The controller of the current leader term; null if this manager does not lead. */
     private @Nullable MembershipController leading() {
         Leadership leadership = log.leadership();
         if (!leadership.isLeader()) {
-            duties = null;
-        } else if (duties == null || duties.term() != leadership.term()) {
-            duties = new MembershipController(
+            controller = null;
+        } else if (controller == null || controller.term() != leadership.term()) {
+            controller = new MembershipController(
                     leadership.term(),
                     self,
                     limits,
@@ -133,15 +134,15 @@ public final class MemberControl {
                     thread,
                     log::silentMillis);
         }
-        return duties;
+        return controller;
     }
 
     private CompletionStage<?> prepare(ManagerRecord manager, RosterAction.Prepare act) {
         ClusterState state = log.state();
-        BootstrapRecord founding = state.requireFounding();
+        BootstrapRecord bootstrapRecord = state.requireBootstrapRecord();
         PrepareMemberRequest.Builder request = PrepareMemberRequest.newBuilder()
-                .setClusterId(IdMessages.toBytes(founding.cluster()))
-                .setGroupId(IdMessages.toBytes(founding.managerGroup()))
+                .setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
+                .setGroupId(IdMessages.toBytes(bootstrapRecord.managerGroup()))
                 .setManager(ShardMapMessages.toMessage(manager))
                 .setChange(act.number())
                 .setTermFloor(act.termFloor());
@@ -154,9 +155,9 @@ public final class MemberControl {
                 log.state().level(), wallClock.millis(), self, decidedInTerm, expectedRingEpoch, command));
     }
 
-    /** A manager that does not lead says that it is there. */
+    /** Handles a heartbeat from a follower or standby. */
     public CompletionStage<AttendReply> attend(AttendRequest request) {
-        return call(leading -> attendDesk.attend(request, leading));
+        return call(leading -> heartbeatHandler.attend(request, leading));
     }
 
     /** Whether a change is about managers, and so to be asked here. */
@@ -171,21 +172,23 @@ public final class MemberControl {
 
     /** An operator changes the members; fails with NOT_MANAGER_LEADER if this manager does not lead. */
     public CompletionStage<ChangeReply> change(ChangeRequest request) {
-        return call(leading -> desk.change(request, requireLeading(leading)));
+        return call(leading -> handler.change(request, requireLeading(leading)));
     }
 
-    /** What such a change comes to; fails likewise. */
+    /** Plans such a change; fails likewise. */
     public CompletionStage<ClusterPlan> plan(PlanQuestion question) {
-        return call(leading -> desk.plan(question, requireLeading(leading)));
+        return call(leading -> handler.plan(question, requireLeading(leading)));
     }
 
     private MembershipController requireLeading(@Nullable MembershipController leading) {
         if (leading == null) {
-            throw new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This manager does not lead");
+            throw new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This manager is not the leader");
         }
         if (!isActing.getAsBoolean()) {
             throw new RingKvException(
-                    ErrorCode.MANAGER_BEHIND, "This manager does nothing: servers have seen a newer log than its own");
+                    ErrorCode.MANAGER_BEHIND,
+                    "This manager is taking no action because its log is out of date: servers have seen a"
+                            + " newer ring epoch");
         }
         return leading;
     }
@@ -193,7 +196,7 @@ public final class MemberControl {
     /** Adds to a status what is known here of members and standbys. */
     public CompletionStage<ClusterStatus> complete(ClusterStatus status) {
         return call(leading -> {
-            GroupObservation seen = leading == null ? null : group.sighting();
+            GroupObservation seen = leading == null ? null : group.observation();
             return CompletableFuture.completedFuture(
                     MemberStatuses.complete(status, log.state().managers(), leading, seen, limits));
         });
@@ -204,7 +207,7 @@ public final class MemberControl {
         if (pending.incrementAndGet() > PENDING_MAX) {
             pending.decrementAndGet();
             return CompletableFuture.failedFuture(new RingKvException(
-                    ErrorCode.OVERLOADED, PENDING_MAX + " requests about managers wait, as many as may"));
+                    ErrorCode.OVERLOADED, PENDING_MAX + " membership requests are already queued, which is the limit"));
         }
         try {
             return CompletableFuture.supplyAsync(
@@ -217,7 +220,7 @@ public final class MemberControl {
         } catch (RejectedExecutionException e) {
             pending.decrementAndGet();
             return CompletableFuture.failedFuture(
-                    new RingKvException(ErrorCode.SHUTTING_DOWN, "This manager is about to stop", e));
+                    new RingKvException(ErrorCode.SHUTTING_DOWN, "This manager is shutting down", e));
         }
     }
 }

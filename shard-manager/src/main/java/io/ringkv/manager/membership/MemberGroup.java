@@ -7,22 +7,19 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The Raft group of the managers, as the member in this process can look at it and change it. Safe for use by any thread;
- * nothing waits.
- */
+/** Lets the local member observe and reconfigure the managers' Raft group. Thread-safe and non-blocking. */
 public interface MemberGroup {
 
     /** The group at this instant; null while it is not open here. */
     @Nullable
-    GroupObservation sighting();
+    GroupObservation observation();
 
     /** Hands leadership to another member. */
     CompletionStage<Void> transferLeadership(ManagerId to);
 
     /**
-     * Takes in one voter, if the present voters are exactly those expected. Completes when that is committed; may take for
-     * ever while the new one cannot be reached.
+     * Takes in one voter, if the present voters are exactly those expected. Completes when that is committed; may take
+     * indefinitely while the new one cannot be reached.
      */
     CompletionStage<Void> addVoter(ManagerRecord manager, Set<ManagerId> expected);
 

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Says in a status what is known of members and standbys. Stateless. */
+/** Adds members and standbys to a cluster status. Stateless. */
 final class MemberStatuses {
 
     private MemberStatuses() {}
@@ -23,13 +23,13 @@ final class MemberStatuses {
     /**
      * The status with members and standbys complete.
      *
-     * @param duties null if this manager does not lead
+     * @param controller null if this manager does not lead
      * @param seen null likewise
      */
     static ClusterStatus complete(
             ClusterStatus status,
             ManagerRoster roster,
-            @Nullable MembershipController duties,
+            @Nullable MembershipController controller,
             @Nullable GroupObservation seen,
             RosterLimits limits) {
         ClusterStatus.Builder complete =
@@ -38,27 +38,27 @@ final class MemberStatuses {
             complete.addManagers(ManagerStatus.newBuilder()
                     .setManager(ShardMapMessages.toMessage(standby))
                     .setStandby(true)
-                    .setReachable(duties != null && duties.isHeard(standby.id())));
+                    .setReachable(controller != null && controller.isHeard(standby.id())));
         }
-        if (duties == null || seen == null || !status.getComplete()) {
+        if (controller == null || seen == null || !status.getComplete()) {
             return complete.build();
         }
         int alive = seen.well(roster.memberIds(), limits);
         int survived = Math.max(0, Tolerance.lossesSurvived(roster.members().size(), alive));
-        List<ManagerRecord> down = duties.down(roster);
+        List<ManagerRecord> down = controller.down(roster);
         for (int i = 0; i < complete.getManagersCount(); i++) {
             ManagerStatus.Builder manager = complete.getManagersBuilder(i);
             ManagerId id = new ManagerId(manager.getManager().getManagerId());
-            manager.setVersion(manager.getLeader() ? BuildVersion.withCommit() : duties.versionOf(id));
+            manager.setVersion(manager.getLeader() ? BuildVersion.withCommit() : controller.versionOf(id));
             manager.setDown(down.stream().anyMatch(member -> member.id().equals(id)));
         }
         complete.setManagerLossesSurvived(survived);
         ManagerChange change = roster.change();
         if (change != null) {
-            String waitsFor = duties.waitsFor();
+            String waitsFor = controller.waitsFor();
             complete.setManagerChange(change.text()
-                    + (change.undoing() ? " (given up)" : "")
-                    + (waitsFor.isEmpty() ? "" : ": waits for " + waitsFor));
+                    + (change.undoing() ? " (being aborted)" : "")
+                    + (waitsFor.isEmpty() ? "" : ": waiting for " + waitsFor));
         }
         notice(roster, down, complete);
         return complete.build();
@@ -68,7 +68,7 @@ final class MemberStatuses {
         boolean hasStandby =
                 status.getManagersList().stream().anyMatch(manager -> manager.getStandby() && manager.getReachable());
         if (!down.isEmpty() && !hasStandby) {
-            status.addNotices("No standby can take the place of manager "
+            status.addNotices("No standby is available to replace manager "
                     + down.stream().map(ManagerRecord::label).collect(Collectors.joining(", "))
                     + ", which is DOWN. Start one: ringkv manager --join ENDPOINTS.");
         } else if (roster.members().size() < roster.wanted() && !hasStandby) {

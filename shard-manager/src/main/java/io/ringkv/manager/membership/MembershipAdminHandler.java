@@ -33,12 +33,12 @@ import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Answers operators about members of the manager group. Belongs to the control thread. */
+/** Handles operators' requests to add or remove managers, and plans for them. Confined to the control thread. */
 final class MembershipAdminHandler {
 
     private static final String ADDITION = "ADD_MANAGER";
     private static final String REMOVAL = "REMOVE_MANAGER";
-    private static final String WANTED = "an operator wants it";
+    private static final String WANTED = "requested by an operator";
 
     private final RosterRules rules;
     private final ClusterLog log;
@@ -63,12 +63,12 @@ final class MembershipAdminHandler {
     }
 
     /** Changes the members. */
-    CompletionStage<ChangeReply> change(ChangeRequest request, MembershipController duties) {
+    CompletionStage<ChangeReply> change(ChangeRequest request, MembershipController controller) {
         checkCluster(IdMessages.optionalClusterId(request.getClusterId()));
         return request.hasAddManager()
                 ? candidate(request.getAddManager().getManager())
-                        .thenComposeAsync(found -> add(found, request.getExpectedRingEpoch(), duties), thread)
-                : remove(request.getRemoveManager().getManager(), request.getExpectedRingEpoch(), duties);
+                        .thenComposeAsync(found -> add(found, request.getExpectedRingEpoch(), controller), thread)
+                : remove(request.getRemoveManager().getManager(), request.getExpectedRingEpoch(), controller);
     }
 
     private void checkCluster(@Nullable ClusterId claimed) {
@@ -76,18 +76,18 @@ final class MembershipAdminHandler {
         if (!state.exists()) {
             throw new RingKvException(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
         }
-        ClusterId own = state.requireFounding().cluster();
+        ClusterId own = state.requireBootstrapRecord().cluster();
         if (claimed != null && !claimed.equals(own)) {
             throw new RingKvException(
                     ErrorCode.WRONG_CLUSTER,
-                    "This manager belongs to cluster " + own + "; the caller means " + claimed);
+                    "This manager belongs to cluster " + own + "; the request is for cluster " + claimed);
         }
     }
 
     /**
-     * Who is meant to become a member.
+     * The manager that is to be added.
      *
-     * @param known its record in the books; null if it is in none
+     * @param known its record in the roster; null if it has none
      * @param answer what it says of itself; null if it does not answer
      */
     private record Candidate(
@@ -111,7 +111,7 @@ final class MembershipAdminHandler {
                         new Candidate(known != null ? known : byId(answer), failure == null ? answer : null));
     }
 
-    /** The member or standby that answers at an address other than that in the books. */
+    /** The member or standby that answered at an address other than the one in the roster. */
     private @Nullable ManagerRecord byId(@Nullable ProcessIdentity answer) {
         return answer == null || !answer.hasManager()
                 ? null
@@ -134,7 +134,8 @@ final class MembershipAdminHandler {
         return new RingKvException(ErrorCode.MANAGER_NOT_FOUND, "There is no manager " + name);
     }
 
-    private CompletionStage<ChangeReply> add(Candidate candidate, long expectedRingEpoch, MembershipController duties) {
+    private CompletionStage<ChangeReply> add(
+            Candidate candidate, long expectedRingEpoch, MembershipController controller) {
         ManagerRecord known = candidate.known();
         ManagerRoster roster = log.state().managers();
         if (known != null && roster.member(known.id()) != null) {
@@ -143,14 +144,15 @@ final class MembershipAdminHandler {
         if (known == null) {
             return register(requireFree(candidate.answer()))
                     .thenComposeAsync(
-                            registered -> add(new Candidate(registered, candidate.answer()), expectedRingEpoch, duties),
+                            registered ->
+                                    add(new Candidate(registered, candidate.answer()), expectedRingEpoch, controller),
                             thread);
         }
-        GroupObservation seen = requireSighting();
+        GroupObservation seen = requireObservation();
         refuse(rules.againstAdding(roster, seen, known, candidate.isHeard()));
-        duties.heard(known.id());
+        controller.heard(known.id());
         List<String> warnings = rules.warnings(roster, seen, known.id(), true);
-        return logged(new StartManagerChange(known.id(), true, true, WANTED), duties, expectedRingEpoch, warnings)
+        return logged(new StartManagerChange(known.id(), true, true, WANTED), controller, expectedRingEpoch, warnings)
                 .thenApply(reply -> naming(known, reply));
     }
 
@@ -158,19 +160,19 @@ final class MembershipAdminHandler {
         return reply.toBuilder().setManager(manager.id().toString()).build();
     }
 
-    /** A manager that is in no books and in no cluster. */
+    /** Requires a manager that is in no roster and belongs to no cluster. */
     private static ProcessIdentity requireFree(@Nullable ProcessIdentity answer) {
         if (answer == null) {
-            throw new RingKvException(ErrorCode.UNAVAILABLE, "Nobody answers at the address of the new manager");
+            throw new RingKvException(ErrorCode.UNAVAILABLE, "No process answers at the address of the new manager");
         }
         if (!answer.hasManager()) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "At the address is no manager");
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The process at that address is not a manager");
         }
         if (!answer.getClusterId().isEmpty()) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                     .sentence("The manager at " + answer.getManager().getClientAddress() + " belongs to cluster "
-                            + IdMessages.clusterId(answer.getClusterId()) + " and does not stand by here")
-                    .advice("Start a new one with an empty directory.")
+                            + IdMessages.clusterId(answer.getClusterId()) + " and is not a standby of this cluster")
+                    .advice("Start a new manager with an empty data directory.")
                     .build();
         }
         return answer;
@@ -185,13 +187,13 @@ final class MembershipAdminHandler {
                             .managers()
                             .manager(id);
                     if (record == null) {
-                        throw new IllegalStateException("manager " + id + " was registered and is in no book");
+                        throw new IllegalStateException("manager " + id + " was registered but is not in the roster");
                     }
                     return record;
                 });
     }
 
-    private CompletionStage<ChangeReply> remove(String name, long expectedRingEpoch, MembershipController duties) {
+    private CompletionStage<ChangeReply> remove(String name, long expectedRingEpoch, MembershipController controller) {
         ManagerRoster roster = log.state().managers();
         ManagerRecord known = find(roster, name);
         if (known == null) {
@@ -201,7 +203,7 @@ final class MembershipAdminHandler {
             throw notFound(name);
         }
         if (roster.member(known.id()) == null) {
-            return logged(new ForgetStandby(known.id()), duties, expectedRingEpoch, List.of());
+            return logged(new ForgetStandby(known.id()), controller, expectedRingEpoch, List.of());
         }
         ManagerChange present = roster.change();
         boolean isUnderWay =
@@ -209,16 +211,16 @@ final class MembershipAdminHandler {
         if (isUnderWay) {
             return unchanged();
         }
-        GroupObservation seen = requireSighting();
+        GroupObservation seen = requireObservation();
         refuse(rules.againstRemoving(roster, seen, known));
         List<String> warnings = rules.warnings(roster, seen, known.id(), false);
-        return logged(new StartManagerChange(known.id(), false, true, WANTED), duties, expectedRingEpoch, warnings);
+        return logged(new StartManagerChange(known.id(), false, true, WANTED), controller, expectedRingEpoch, warnings);
     }
 
-    private GroupObservation requireSighting() {
-        GroupObservation seen = group.sighting();
+    private GroupObservation requireObservation() {
+        GroupObservation seen = group.observation();
         if (seen == null || !seen.leadsReady()) {
-            throw new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This manager does not lead");
+            throw new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This manager is not the leader");
         }
         return seen;
     }
@@ -238,8 +240,8 @@ final class MembershipAdminHandler {
     }
 
     private CompletionStage<ChangeReply> logged(
-            ClusterCommand command, MembershipController duties, long expectedRingEpoch, List<String> notices) {
-        return proposer.propose(command, command.isLeadersDecision() ? duties.term() : 0, expectedRingEpoch)
+            ClusterCommand command, MembershipController controller, long expectedRingEpoch, List<String> notices) {
+        return proposer.propose(command, command.isLeadersDecision() ? controller.term() : 0, expectedRingEpoch)
                 .handle((applied, failure) -> {
                     Applied change = ProposalOutcome.requireChange(applied, failure);
                     return ChangeReply.newBuilder()
@@ -250,8 +252,8 @@ final class MembershipAdminHandler {
                 });
     }
 
-    /** What a change comes to. */
-    CompletionStage<ClusterPlan> plan(PlanQuestion question, MembershipController duties) {
+    /** Plans a membership change. */
+    CompletionStage<ClusterPlan> plan(PlanQuestion question, MembershipController controller) {
         ManagerRoster roster = log.state().managers();
         if (question.hasRemoveManager()) {
             String name = question.getRemoveManager().getManager();
@@ -262,34 +264,34 @@ final class MembershipAdminHandler {
             return CompletableFuture.completedFuture(planRemoval(roster, known));
         }
         return candidate(question.getAddManager().getManager())
-                .thenApplyAsync(candidate -> planAddition(candidate, duties), thread);
+                .thenApplyAsync(candidate -> planAddition(candidate, controller), thread);
     }
 
     private ClusterPlan planRemoval(ManagerRoster roster, ManagerRecord known) {
         ClusterPlan.Builder plan =
                 ClusterPlan.newBuilder().setRingEpoch(log.state().ringEpoch());
         if (roster.member(known.id()) == null) {
-            return plan.addEffects("Manager " + known.label() + " stands by no more.")
+            return plan.addEffects("Manager " + known.label() + " will no longer be a standby.")
                     .build();
         }
-        GroupObservation seen = requireSighting();
+        GroupObservation seen = requireObservation();
         plan.addAllRefusals(rules.againstRemoving(roster, seen, known))
                 .addAllWarnings(rules.warnings(roster, seen, known.id(), false));
         return planned(plan, REMOVAL, known, rules.effect(roster, seen, known.id(), false));
     }
 
-    private ClusterPlan planAddition(Candidate candidate, MembershipController duties) {
+    private ClusterPlan planAddition(Candidate candidate, MembershipController controller) {
         ManagerRoster roster = log.state().managers();
         ClusterPlan.Builder plan =
                 ClusterPlan.newBuilder().setRingEpoch(log.state().ringEpoch());
         ManagerRecord known = candidate.known();
         ManagerRecord meant = known == null ? free(requireFree(candidate.answer())) : known;
         if (roster.member(meant.id()) != null) {
-            return plan.addEffects("Manager " + meant.label() + " is a member already.")
+            return plan.addEffects("Manager " + meant.label() + " is already a member.")
                     .build();
         }
-        GroupObservation seen = requireSighting();
-        boolean isHeard = candidate.isHeard() || duties.isHeard(meant.id());
+        GroupObservation seen = requireObservation();
+        boolean isHeard = candidate.isHeard() || controller.isHeard(meant.id());
         plan.addAllRefusals(rules.againstAdding(roster, seen, meant, isHeard))
                 .addAllWarnings(rules.warnings(roster, seen, meant.id(), true));
         return planned(plan, ADDITION, meant, rules.effect(roster, seen, meant.id(), true));

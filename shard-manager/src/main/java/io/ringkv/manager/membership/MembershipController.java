@@ -28,10 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What the leading manager does about its group's members, in one term: watches who is silent, begins what the policy calls
- * for, and drives the change that is under way. All it holds is soft and dies with the term.
+ * Runs the leading manager's membership loop for one term: detects unresponsive members, starts the changes that
+ * {@link RosterPolicy} calls for, and drives the current change. All of its state is soft and is discarded when the
+ * term ends.
  *
- * <p>Belongs to the control thread.
+ * <p>Confined to the control thread.
  */
 final class MembershipController {
 
@@ -40,7 +41,7 @@ final class MembershipController {
     /** Silence that is too short to count against a member: they hear from each other several times a second. */
     private static final long SILENT_MILLIS = 2_000;
 
-    /** After Raft or a new member has refused. */
+    /** The retry delay after Raft or a new member has refused a request. */
     private static final long AGAIN_MILLIS = 1_000;
 
     private final long term;
@@ -67,9 +68,9 @@ final class MembershipController {
     private boolean hasForgotten;
     private long askNotBefore;
     /** Who was asked in this term to lead, and does not. */
-    private final Set<ManagerId> gaveWayTo = new TreeSet<>();
+    private final Set<ManagerId> handedOverTo = new TreeSet<>();
 
-    private long giveWayNotBefore;
+    private long handOverNotBefore;
     private long nowMillis;
     private String waitsFor = "";
     private String lastFailure = "";
@@ -108,7 +109,7 @@ final class MembershipController {
         return term;
     }
 
-    /** A standby is there. */
+    /** Notes a heartbeat from a standby. */
     void heard(ManagerId standby) {
         heardAt.put(standby, nowMillis);
     }
@@ -123,7 +124,7 @@ final class MembershipController {
         return versions.getOrDefault(manager, "");
     }
 
-    /** Whether a standby was heard lately. */
+    /** Whether a standby has sent a heartbeat recently. */
     boolean isHeard(ManagerId standby) {
         Long at = heardAt.get(standby);
         return at != null && nowMillis - at < limits.standbySilentMillis();
@@ -134,12 +135,12 @@ final class MembershipController {
         return policy.down(roster, watch);
     }
 
-    /** What the change under way waits for, as the end of a sentence; empty if that is not known. */
+    /** What the change in progress waits for, as the end of a sentence; empty if that is not known. */
     String waitsFor() {
         return lastFailure.isEmpty() ? waitsFor : waitsFor + (waitsFor.isEmpty() ? "" : "; ") + lastFailure;
     }
 
-    /** Time went on. */
+    /** Advances time. */
     void tick(long elapsedMillis, ManagerRoster roster) {
         nowMillis += Math.max(0, elapsedMillis);
         Map<ManagerId, Long> silent = new TreeMap<>(silentMillis.get());
@@ -147,7 +148,7 @@ final class MembershipController {
         silent.remove(self);
         watch.tick(elapsedMillis, silent);
         follow(roster);
-        GroupObservation seen = group.sighting();
+        GroupObservation seen = group.observation();
         if (seen == null || seen.term() != term || forgetsVoters(seen) || isProposing) {
             return;
         }
@@ -158,40 +159,43 @@ final class MembershipController {
         }
     }
 
-    /** Lets another member lead, which may be reached by those whom this one cannot hear. Asked often, it does so now and then. */
-    void giveWay() {
-        GroupObservation seen = group.sighting();
-        if (seen == null || seen.term() != term || followed != null || nowMillis < giveWayNotBefore) {
+    /**
+     * Transfers leadership to another member, which the servers that cannot reach this one may be able to reach.
+     * Rate-limited.
+     */
+    void handOverLeadership() {
+        GroupObservation seen = group.observation();
+        if (seen == null || seen.term() != term || followed != null || nowMillis < handOverNotBefore) {
             return;
         }
         List<ManagerId> others = seen.voters().stream()
-                .filter(voter -> !voter.equals(self) && seen.isWell(voter, limits))
+                .filter(voter -> !voter.equals(self) && seen.isHealthy(voter, limits))
                 .toList();
-        if (gaveWayTo.containsAll(others)) {
-            gaveWayTo.clear();
+        if (handedOverTo.containsAll(others)) {
+            handedOverTo.clear();
         }
-        // Each in turn, or two that cannot be reached would give way to each other for ever. One that did not take the
-        // lead is asked last.
+        // Try the members in turn, or two unreachable ones would pass leadership back and forth indefinitely. A member
+        // that did not take over is tried last.
         others.stream()
-                .filter(voter -> !gaveWayTo.contains(voter))
+                .filter(voter -> !handedOverTo.contains(voter))
                 .min(Comparator.comparing((ManagerId voter) -> voter.compareTo(self) < 0)
                         .thenComparing(Comparator.naturalOrder()))
                 .ifPresent(other -> {
-                    giveWayNotBefore = nowMillis + limits.replaceAfterMillis();
-                    gaveWayTo.add(other);
-                    LOG.warn("event=manager-gives-way reason=\"no server reaches it\" to={}", other);
+                    handOverNotBefore = nowMillis + limits.replaceAfterMillis();
+                    handedOverTo.add(other);
+                    LOG.warn("event=manager-steps-down reason=\"no server can reach it\" to={}", other);
                     CompletionStage<Void> unused = group.transferLeadership(other);
                 });
     }
 
-    /** A leader that has forgotten a voter, twice in a row, steps down. */
+    /** Steps down if Ratis has stopped replicating to a voter in two consecutive checks. */
     private boolean forgetsVoters(GroupObservation seen) {
         boolean forgetsNow = seen.leadsReady() && !seen.sendsToAll();
         boolean isCertain = forgetsNow && hasForgotten;
         hasForgotten = forgetsNow && !isCertain;
         if (isCertain) {
             LOG.warn(
-                    "event=manager-forgotten voters={} followers={}",
+                    "event=manager-follower-untracked voters={} followers={}",
                     seen.voters(),
                     seen.others().keySet());
             CompletionStage<Void> unused = group.stepDown();
@@ -199,7 +203,7 @@ final class MembershipController {
         return isCertain;
     }
 
-    /** Starts counting anew whenever the change under way is another one, or has entered another phase. */
+    /** Restarts the timers whenever a new change begins or the current one enters another phase. */
     private void follow(ManagerRoster roster) {
         ManagerChange change = roster.change();
         ManagerChange before = followed;
@@ -223,10 +227,10 @@ final class MembershipController {
     }
 
     private void begin(ManagerRoster roster, GroupObservation seen) {
-        RosterPolicy.Wish wish = policy.next(
+        RosterPolicy.ProposedChange proposed = policy.next(
                 roster, seen, watch, standby -> isHeard(standby) && notBefore.getOrDefault(standby, 0L) <= nowMillis);
-        if (wish != null) {
-            propose(new StartManagerChange(wish.manager().id(), wish.addition(), false, wish.reason()));
+        if (proposed != null) {
+            propose(new StartManagerChange(proposed.manager().id(), proposed.addition(), false, proposed.reason()));
         }
     }
 
@@ -278,7 +282,7 @@ final class MembershipController {
             return;
         }
         isPreparing = true;
-        waitsFor = "manager " + act.manager().label() + " to make its log";
+        waitsFor = "manager " + act.manager().label() + " to create its log";
         var unused = preparation
                 .apply(act.manager(), act)
                 .whenComplete((reply, failure) -> thread.execute(() -> {
@@ -309,7 +313,7 @@ final class MembershipController {
         Throwable cause = failure.getCause() == null ? failure : failure.getCause();
         lastFailure = String.valueOf(cause.getMessage());
         askNotBefore = nowMillis + AGAIN_MILLIS;
-        LOG.info("event=manager-change-hindered change={} reason=\"{}\"", change.number(), lastFailure);
+        LOG.info("event=manager-change-blocked change={} reason=\"{}\"", change.number(), lastFailure);
     }
 
     private void propose(ClusterCommand command) {

@@ -4,7 +4,7 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.command.ClusterCommand;
 import java.util.concurrent.CompletionStage;
 
-/** Puts commands about managers into the log. */
+/** Proposes membership commands to the log. */
 @FunctionalInterface
 interface RosterProposer {
 

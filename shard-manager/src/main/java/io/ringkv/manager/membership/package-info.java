@@ -1,6 +1,6 @@
 /**
- * Members of the manager group and those that stand by, at work: what the leader does about changes of members, and what all
- * others do to stay known. The rules are in {@code roster}.
+ * Runs the membership of the manager group: the leader's handling of membership changes, and the heartbeats of
+ * followers and standbys. The rules are in {@code roster}.
  */
 @NullMarked
 package io.ringkv.manager.membership;

@@ -1,11 +1,11 @@
 package io.ringkv.manager.operation;
 
 /**
- * How patient the driver is. Times are counted while the present manager leads; a new one is patient anew.
+ * Timeouts and thresholds of the {@link OperationDriver}. The timers restart when the leading manager changes.
  *
  * @param voterSilentMillis a voter that has not answered the leader for so long keeps a step from beginning
  * @param voterBehindEntries so does one that lacks more committed entries than this
- * @param stepMillis after so long a step is given up and the operation undone
+ * @param stepMillis after so long a step is aborted and the operation undone
  * @param addMillis the same for catching up the target, if the shard holds little; see {@link #addMillis(long)}
  * @param cleanMillis after so long a deletion is no longer waited for; the server is told to do it all the same
  * @param transferMillis after so long another voter is asked to lead
@@ -46,7 +46,7 @@ public record DriverLimits(
         return addMillis + dataBytes / SLOWEST_COPY_BYTES_PER_MILLI;
     }
 
-    /** The same with other times after which steps are given up. */
+    /** The same with other times after which steps are aborted. */
     public DriverLimits withTimeouts(long newStepMillis, long newAddMillis) {
         return new DriverLimits(
                 voterSilentMillis,

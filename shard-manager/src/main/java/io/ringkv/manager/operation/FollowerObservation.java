@@ -1,7 +1,7 @@
 package io.ringkv.manager.operation;
 
 /**
- * A voter as the shard's leader sees it.
+ * A follower's progress as the shard's leader reports it.
  *
  * @param silentMillis since it last answered
  * @param behindEntries committed entries that it is not known to have

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A ready leader of a shard by its own report. It may have been deposed without knowing.
+ * A shard's ready leader, as it reports itself. It may have been deposed without knowing.
  *
  * @param server where it is
  * @param term Raft term in which it leads
@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
  * @param isSettled that configuration is committed and not transitional
  * @param fenceEpoch replica epoch of the last fence it has applied
  * @param fenceOperation operation of that fence, 0 if there was none
- * @param staged who is being caught up before it becomes a voter, null if nobody is
+ * @param staged the server that is catching up before it becomes a voter, null if none
  * @param followers the other voters
- * @param failure what came of the last instruction that could not be carried out; empty if nothing did
+ * @param failure the error of the last instruction that failed; empty if none did
  * @param dataBytes size of its data, which a new voter has to be sent
  */
 public record LeaderObservation(
@@ -41,12 +41,12 @@ public record LeaderObservation(
         Objects.requireNonNull(failure, "failure");
     }
 
-    /** Whether it says something of each other voter. If not, neither does it say reliably whether anybody is staged. */
+    /** Whether it reports on every other voter. If not, its report of a staged server is not reliable either. */
     boolean knowsItsFollowers() {
         return configuration.voters().stream().allMatch(voter -> voter.equals(server) || followers.containsKey(voter));
     }
 
-    /** Whether somebody is being caught up who has not answered for long. */
+    /** Whether a staged server has not answered for a long time. */
     boolean isStagedSilent(DriverLimits limits) {
         FollowerObservation follower = staged == null ? null : followers.get(staged);
         return follower != null && follower.silentMillis() >= limits.voterSilentMillis();

@@ -17,10 +17,9 @@ import org.jspecify.annotations.Nullable;
  * @param step where it is; of one that is over, where it was last
  * @param epoch replica epoch of its last fence in this attempt; 0 before the first
  * @param attempt 1 for the first
- * @param changes grows with each change: whoever wants to change it names the number he knows, and is refused if it is no
- *     longer that
+ * @param changes version counter; a command that names an outdated value is refused
  * @param undoGoal why it is undone, null while it is not
- * @param cause what went wrong last, for people; empty if nothing did
+ * @param cause what went wrong last, as human-readable text; empty if nothing did
  */
 public record Operation(
         long number,
@@ -50,7 +49,7 @@ public record Operation(
                     + ", changes " + changes + ", a cause of " + cause.length() + " characters");
         }
         if (status == OperationStatus.UNDOING && undoGoal == null) {
-            throw new IllegalArgumentException("operation " + number + " is undone without a goal");
+            throw new IllegalArgumentException("operation " + number + " is being undone but has no undo goal");
         }
         if (step.isFence() && epoch == 0) {
             throw new IllegalArgumentException("operation " + number + " has no epoch for " + step);
@@ -76,7 +75,10 @@ public record Operation(
                 };
     }
 
-    /** Whether it waits at its present step while operations are paused: before each fence, where no change is under way. */
+    /**
+     * Whether it waits at its present step while operations are paused: before each fence, where no change is in
+     * progress.
+     */
     public boolean isHeldByPause() {
         return status == OperationStatus.RUNNING
                 && switch (step) {
@@ -86,8 +88,8 @@ public record Operation(
     }
 
     /**
-     * The sets of voters that the newest configuration of its shard may consist of, committed or not, as long as nobody has
-     * looked: those that are published, and what the change under way may have made of them.
+     * The voter sets that the shard's latest configuration, committed or not, may have according to the replicated
+     * state alone: the published voters, and whatever the current step may have made of them.
      */
     public List<Set<ServerId>> possibleVoters(List<ServerId> published) {
         List<Set<ServerId>> possible = new ArrayList<>();
@@ -101,7 +103,7 @@ public record Operation(
                 possible.add(without(published, order.target()));
             }
             case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, PREPARE, CLEAN -> {
-                // Nothing was sent that is not void, or known to be done.
+                // Every instruction sent so far is either fenced off or known to be complete.
             }
         }
         return possible;

@@ -3,10 +3,10 @@ package io.ringkv.manager.operation;
 import io.ringkv.common.id.ServerId;
 import org.jspecify.annotations.Nullable;
 
-/** What is to be done next for an operation. */
+/** The next action for an operation. */
 public sealed interface OperationAction {
 
-    /** What it waits for, for people; empty when it does not wait. */
+    /** What it waits for, as human-readable text; empty when it does not wait. */
     default String waitsFor() {
         return "";
     }
@@ -40,7 +40,7 @@ public sealed interface OperationAction {
      * The operation is to be undone, or its undoing needs another fence.
      *
      * @param goal what then
-     * @param cause why, for people
+     * @param cause why, as human-readable text
      * @param epochSeen highest replica epoch seen; the next fence is above it
      */
     record Undo(UndoGoal goal, String cause, long epochSeen) implements OperationAction {}

@@ -6,19 +6,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Says what is to be done next for an operation, by what is agreed on and by what reports show. Pure, and without memory: a
- * manager that takes over says the same.
+ * Chooses an operation's next action from the replicated state and the servers' reports. Pure and stateless, so a
+ * manager that takes over chooses the same action.
  *
- * <p>In this order: a step that is over is left; what has become hopeless, or took too long, is undone; otherwise the
- * instruction of the step is given, if the shard is fit for it. Giving it again does no harm, so nothing is remembered of
- * what was sent. The fence of an undoing is never given up: it is what makes everything sent before void.
+ * <p>In order of priority: advance past a finished step; undo an operation that cannot succeed or has timed out;
+ * otherwise issue the step's instruction, if the shard is fit for it. Instructions are idempotent, so the driver does
+ * not track what was sent. The fence of an undo never times out, because it is what invalidates all earlier
+ * instructions.
  *
- * <p>What fit means is the business of {@link VoterFitness}.
+ * <p>{@link VoterFitness} defines when a shard is fit.
  */
 public final class OperationDriver {
 
     private final Operation operation;
-    private final CommittedShardState books;
+    private final CommittedShardState committed;
     private final ShardObservation seen;
     private final long elapsedMillis;
     private final DriverLimits limits;
@@ -26,27 +27,27 @@ public final class OperationDriver {
 
     private OperationDriver(
             Operation operation,
-            CommittedShardState books,
+            CommittedShardState committed,
             ShardObservation seen,
             long elapsedMillis,
             DriverLimits limits) {
         this.operation = operation;
-        this.books = books;
+        this.committed = committed;
         this.seen = seen;
         this.elapsedMillis = elapsedMillis;
         this.limits = limits;
-        this.fitness = new VoterFitness(books, seen, limits);
+        this.fitness = new VoterFitness(committed, seen, limits);
     }
 
     /**
-     * The next act.
+     * The next action.
      *
      * @param elapsedMillis since the operation came to its present step, as far as this manager has seen
      * @param isPaused operations are to wait before their next change
      */
     public static OperationAction next(
             Operation operation,
-            CommittedShardState books,
+            CommittedShardState committed,
             ShardObservation seen,
             long elapsedMillis,
             boolean isPaused,
@@ -54,7 +55,7 @@ public final class OperationDriver {
         if (isPaused && operation.isHeldByPause()) {
             return new OperationAction.Wait("operations to be resumed");
         }
-        return new OperationDriver(operation, books, seen, elapsedMillis, limits).next();
+        return new OperationDriver(operation, committed, seen, elapsedMillis, limits).next();
     }
 
     private OperationAction next() {
@@ -84,7 +85,8 @@ public final class OperationDriver {
             return new OperationAction.Wait("the next attempt");
         }
         if (operation.step() == OperationStep.ADD && seen.leader() == null) {
-            // How long the copy may take only a leader says; what was copied so far is not thrown away for an election.
+            // Only a leader reports the size that sets the copy's timeout; do not discard a partial copy because of an
+            // election.
             return act;
         }
         long most = operation.step() == OperationStep.ADD ? limits.addMillis(dataBytes()) : limits.stepMillis();
@@ -98,7 +100,7 @@ public final class OperationDriver {
 
     private String tooLong(long most, OperationAction act) {
         LeaderObservation leader = seen.leader();
-        String failure = leader == null || leader.failure().isEmpty() ? "" : "; last answer: " + leader.failure();
+        String failure = leader == null || leader.failure().isEmpty() ? "" : "; last failure: " + leader.failure();
         return operation.step() + " took more than " + most + " ms waiting for " + act.waitsFor() + failure;
     }
 
@@ -113,7 +115,7 @@ public final class OperationDriver {
     private @Nullable String hopeless() {
         OperationOrder order = operation.order();
         if (seen.isGone(order.target())) {
-            return "Server " + seen.name(order.target()) + ", its target, is gone.";
+            return "Server " + seen.name(order.target()) + ", the target, is down or was removed.";
         }
         ServerId source = order.source();
         boolean isAdding = switch (operation.step()) {
@@ -121,23 +123,24 @@ public final class OperationDriver {
             case TRANSFER_AWAY, FENCE_REMOVE, REMOVE, CLEAN, UNDO_FENCE, UNDO_SETTLE -> false;
         };
         if (isAdding && order.kind().changesVoters() && seen.isContested()) {
-            return "The replicas of the shard differ: a copy could help a wrong one to a majority.";
+            return "The replicas of the shard differ: a new copy could give a diverged replica the majority.";
         }
         if (order.kind() == OperationKind.MOVE_REPLICA && isAdding && seen.isGone(source)) {
-            return "Server " + seen.name(source) + ", its source, is gone; its replica is to be replaced instead.";
+            return "Server " + seen.name(source)
+                    + ", the source, is down or was removed; its replica will be replaced instead.";
         }
         boolean addsBeforeItRemoves =
                 order.kind() == OperationKind.MOVE_REPLICA || order.kind() == OperationKind.ADD_REPLICA;
         if (addsBeforeItRemoves && isAdding && !isStaged(order.target()) && fitness.deadForbidAddition()) {
-            // To wait would hold up the repair: a shard has one operation at a time.
-            return "Voters are dead, and those that live may get no further one before the dead are replaced.";
+            // Waiting would block the repair, because a shard has one operation at a time.
+            return "Some voters are down, and no voter can be added until they have been replaced.";
         }
         if (order.kind() == OperationKind.REPLACE_REPLICA
                 && (operation.step() == OperationStep.FENCE_REMOVE || operation.step() == OperationStep.PREPARE)
                 && source != null
-                && books.voters().contains(source)
+                && committed.voters().contains(source)
                 && isBack(source)) {
-            return "Server " + seen.name(source) + ", its source, is back with its replica.";
+            return "Server " + seen.name(source) + ", the source, is back with its replica.";
         }
         return null;
     }
@@ -148,15 +151,15 @@ public final class OperationDriver {
     }
 
     private boolean isBack(ServerId source) {
-        ReplicaObservation sighting = seen.replicas().get(source);
-        // One that only the managers hear is of no use to its shard.
-        return sighting != null
+        ReplicaObservation observation = seen.replicas().get(source);
+        // A server that reaches only the managers is of no use to its shard.
+        return observation != null
                 && fitness.isAnswering(source)
-                && sighting.isHeard()
-                && !sighting.isGone()
-                && sighting.holding() == ReportedLedgerState.MEMBER
-                && sighting.isOpen()
-                && sighting.failure().isEmpty();
+                && observation.isHeard()
+                && !observation.isGone()
+                && observation.ledgerState() == ReportedLedgerState.MEMBER
+                && observation.isOpen()
+                && observation.failure().isEmpty();
     }
 
     private OperationAction transfer() {
@@ -170,12 +173,12 @@ public final class OperationDriver {
         return isDone ? new OperationAction.Advance(null) : handOver(leader);
     }
 
-    /** Another voter that stays is asked every now and then, as the first one may be unable to win. */
+    /** Rotates through the remaining voters, because the first one may be unable to win the election. */
     private OperationAction handOver(LeaderObservation leader) {
         if (!leader.isSettled() || leader.staged() != null) {
-            return new OperationAction.Wait("the change of voters in progress");
+            return new OperationAction.Wait("the current voter change to finish");
         }
-        // Under lasting overload no follower is ever quite there, and a server must still be emptied.
+        // Under sustained overload no follower is ever fully caught up, but a server must still be drained.
         boolean mustGo = operation.order().kind().changesVoters() && elapsedMillis >= limits.stepMillis() / 2;
         List<ServerId> candidates = new ArrayList<>();
         for (ServerId voter : leader.configuration().voters()) {
@@ -190,18 +193,18 @@ public final class OperationDriver {
             }
         }
         if (candidates.isEmpty()) {
-            return new OperationAction.Wait("a voter that could lead instead of " + seen.name(leader.server()));
+            return new OperationAction.Wait("a voter that can take over leadership from " + seen.name(leader.server()));
         }
         int turn = (int) (elapsedMillis / limits.transferMillis() % candidates.size());
         ServerId candidate = candidates.get(turn);
         return new OperationAction.Instruct(
                 leader.server(),
-                books.reservedEpoch(),
+                committed.reservedEpoch(),
                 new ReplicaInstruction.TransferLeader(candidate),
-                seen.name(candidate) + " to lead");
+                seen.name(candidate) + " to become leader");
     }
 
-    /** What a shard lacks to be fit for a change, for people; null if nothing. */
+    /** What a shard lacks to be fit for a change, as human-readable text; null if nothing. */
     private interface Fitness {
         @Nullable
         String flaw(LeaderObservation leader);
@@ -230,18 +233,18 @@ public final class OperationDriver {
 
     private OperationAction prepare() {
         ServerId target = operation.order().requireTarget();
-        ReplicaObservation sighting = seen.replicas().get(target);
-        if (sighting != null
-                && sighting.isHeard()
-                && sighting.isOpen()
-                && sighting.holding() == ReportedLedgerState.PREPARED) {
+        ReplicaObservation observation = seen.replicas().get(target);
+        if (observation != null
+                && observation.isHeard()
+                && observation.isOpen()
+                && observation.ledgerState() == ReportedLedgerState.PREPARED) {
             return new OperationAction.Advance(null);
         }
-        if (sighting == null || !sighting.isHeard()) {
-            return new OperationAction.Wait("server " + seen.name(target) + " to be heard");
+        if (observation == null || !observation.isHeard()) {
+            return new OperationAction.Wait("server " + seen.name(target) + " to send a heartbeat");
         }
-        if (sighting.ledgerEpoch() > operation.epoch()) {
-            return overtaken(sighting.ledgerEpoch());
+        if (observation.ledgerEpoch() > operation.epoch()) {
+            return overtaken(observation.ledgerEpoch());
         }
         LeaderObservation leader = seen.leader();
         if (leader == null) {
@@ -250,7 +253,7 @@ public final class OperationDriver {
         // The floor must lie above every term in which a leader counted a former replica of the target as a voter:
         // only a leader that does not count it knows such a term.
         if (!leader.isSettled() || !fitness.isAsPublished(leader)) {
-            return new OperationAction.Wait("the voters to be as published");
+            return new OperationAction.Wait("the voters to match the shard map");
         }
         return new OperationAction.Instruct(
                 target,
@@ -272,10 +275,10 @@ public final class OperationDriver {
         if (leader.isFencedPast(operation)) {
             return overtaken(leader.fenceEpoch());
         }
-        ReplicaObservation sighting = seen.replicas().get(target);
-        if (sighting != null && sighting.hasNoneAnyMore()) {
-            // The copy can never end, and for a large one the patience is hours.
-            return undo(UndoGoal.RETRY, "The replica at " + seen.name(target) + " was lost before it was a voter.");
+        ReplicaObservation observation = seen.replicas().get(target);
+        if (observation != null && observation.hasNoneAnyMore()) {
+            // The copy can never finish, and the timeout of a large one is hours.
+            return undo(UndoGoal.RETRY, "The replica at " + seen.name(target) + " was lost before it became a voter.");
         }
         if (target.equals(leader.staged())) {
             return new OperationAction.Wait(seen.name(target) + " to catch up");
@@ -284,13 +287,13 @@ public final class OperationDriver {
         if (unfit != null) {
             return new OperationAction.Wait(unfit);
         }
-        if (sighting == null || !sighting.canBeAdded()) {
+        if (observation == null || !observation.canBeAdded()) {
             return new OperationAction.Wait("the replica at " + seen.name(target) + " to be open");
         }
         return new OperationAction.Instruct(
                 leader.server(),
                 operation.epoch(),
-                new ReplicaInstruction.AddVoter(target, books.voters()),
+                new ReplicaInstruction.AddVoter(target, committed.voters()),
                 seen.name(target) + " to become a voter");
     }
 
@@ -315,8 +318,8 @@ public final class OperationDriver {
                 : new OperationAction.Instruct(
                         leader.server(),
                         operation.epoch(),
-                        new ReplicaInstruction.RemoveVoter(leaving, books.voters()),
-                        seen.name(leaving) + " to be a voter no more");
+                        new ReplicaInstruction.RemoveVoter(leaving, committed.voters()),
+                        seen.name(leaving) + " to be removed as a voter");
     }
 
     private @Nullable String flawOfRemoval(LeaderObservation leader) {
@@ -331,7 +334,7 @@ public final class OperationDriver {
 
     private OperationAction clean() {
         ServerId leaving = operation.leaving();
-        boolean isOver = leaving == null || !books.cleaning().contains(leaving);
+        boolean isOver = leaving == null || !committed.pendingDeletions().contains(leaving);
         return isOver || seen.isGone(leaving) || elapsedMillis >= limits.cleanMillis()
                 ? new OperationAction.Advance(null)
                 : new OperationAction.Wait("server " + seen.name(leaving) + " to delete its replica");
@@ -349,9 +352,9 @@ public final class OperationDriver {
             return new OperationAction.Wait("a leader that has applied the fence");
         }
         if (leader.isStagedSilent(limits) && elapsedMillis < limits.stepMillis()) {
-            // To end the staging costs the shard its leader; of one that does not answer Raft ends it by itself.
+            // Ending the staging costs the shard its leader, and Ratis ends it by itself if the target does not answer.
             return new OperationAction.Wait(
-                    "Raft to give up " + seen.name(leader.staged()) + ", which does not answer");
+                    "Raft to abort adding " + seen.name(leader.staged()) + ", which does not answer");
         }
         if (leader.staged() != null) {
             return new OperationAction.Instruct(
@@ -365,13 +368,13 @@ public final class OperationDriver {
         }
         return isShown(leader)
                 ? new OperationAction.Advance(leader.configuration())
-                : new OperationAction.Wait("voters that this operation could have led to, not "
+                : new OperationAction.Wait("a set of voters that this operation could have produced, not "
                         + leader.configuration().voters());
     }
 
     /** Whether the leader's configuration is one by which the present step is over. */
     private boolean isShown(LeaderObservation leader) {
-        return StepTransitions.advance(operation, books, leader.configuration()) != null;
+        return StepTransitions.advance(operation, committed, leader.configuration()) != null;
     }
 
     private static OperationAction noLeader() {
@@ -383,7 +386,7 @@ public final class OperationDriver {
         UndoGoal goal = present == null ? UndoGoal.RETRY : present;
         return new OperationAction.Undo(
                 goal,
-                "Replica epoch " + epochSeen + " is known already; the operation had been given " + operation.epoch()
+                "Replica epoch " + epochSeen + " has already been used; the operation had epoch " + operation.epoch()
                         + ".",
                 epochSeen);
     }

@@ -1,16 +1,16 @@
 package io.ringkv.manager.operation;
 
-/** What an operation does to one shard. At no time does it change more than one voter. */
+/** The kind of change that an operation makes to one shard. It never changes more than one voter at a time. */
 public enum OperationKind {
-    /** A voter on another server takes the place of one whose server lives: added first, then the source removed. */
+    /** Moves a voter off a live server: adds the target first, then removes the source. */
     MOVE_REPLICA(true, true),
-    /** A voter on another server takes the place of one whose server is dead: the dead removed first, then the target added. */
+    /** Replaces a voter on a dead server: removes the source first, then adds the target. */
     REPLACE_REPLICA(true, true),
     /** One voter more. */
     ADD_REPLICA(false, true),
     /** One voter less. */
     REMOVE_REPLICA(true, false),
-    /** Another voter leads; the voters stay as they are. The source is whoever leads at that time. */
+    /** Transfers leadership without changing the voters. The source is the leader at that time. */
     TRANSFER_LEADER(false, true);
 
     private final boolean hasSource;

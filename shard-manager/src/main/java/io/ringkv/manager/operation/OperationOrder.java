@@ -6,13 +6,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an operation is to do.
+ * The specification of an operation: its kind, shard, servers and reason.
  *
  * @param kind what
  * @param shard to which shard
  * @param source the server that loses its replica, null if none does
  * @param target the server that gains a replica or the leadership, null if none does
- * @param reason why, for people: the rule and what is gained
+ * @param reason why, as human-readable text: the rule and what is gained
  * @param requester who wants it
  */
 public record OperationOrder(

@@ -1,16 +1,16 @@
 package io.ringkv.manager.operation;
 
-/** How far an operation is, seen from outside. */
+/** The overall status of an operation. */
 public enum OperationStatus {
-    /** On its way. */
+    /** In progress. */
     RUNNING(false),
-    /** On its way back: to be tried again, or to fail, or because it was cancelled. */
+    /** Being rolled back, before it is retried, fails or is cancelled. */
     UNDOING(false),
-    /** Did what it was for. */
+    /** Completed successfully. */
     DONE(true),
     /** Undone, because something did not work. */
     FAILED(true),
-    /** Undone, because somebody wanted that. */
+    /** Undone, because it was cancelled. */
     CANCELLED(true);
 
     private final boolean isOver;

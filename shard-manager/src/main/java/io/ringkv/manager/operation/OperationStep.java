@@ -1,15 +1,15 @@
 package io.ringkv.manager.operation;
 
 /**
- * A step of an operation. Persisted before anything is sent for it; over only when a report shows what it is for. What is
- * sent for a step may be sent any number of times.
+ * A step of an operation. It is persisted before its instruction is sent, and ends only when a report shows its result.
+ * The instruction may be sent any number of times.
  */
 public enum OperationStep {
     /** Leadership goes to another voter, before anything changes. */
     TRANSFER(false),
     /** A fence under which one voter may be added. */
     FENCE_ADD(true),
-    /** An empty replica comes to be at the target. */
+    /** The target creates an empty replica. */
     PREPARE(false),
     /** The target becomes a voter. */
     ADD(false),

@@ -10,20 +10,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that is agreed on about operations. Immutable.
+ * The replicated state of all operations and pending replica deletions. Immutable.
  *
- * @param started number of operations ever started, which is the number of the youngest
+ * @param started number of operations ever started, which is the number of the latest
  * @param paused whether running ones wait before their next change, and the manager's rules start none
  * @param running those that are not over, by number; at most one per shard
- * @param finished the youngest of those that are over, in the order in which they ended
- * @param cleanings replicas to be deleted, sorted by {@link PendingDeletion#ORDER}
+ * @param finished the latest of those that are over, in the order in which they ended
+ * @param deletions replicas to be deleted, sorted by {@link PendingDeletion#ORDER}
  */
 public record Operations(
         long started,
         boolean paused,
         SortedMap<Long, Operation> running,
         List<Operation> finished,
-        List<PendingDeletion> cleanings) {
+        List<PendingDeletion> deletions) {
 
     /** How many of those that are over are kept. Part of the replicated state: a change needs a new level. */
     public static final int FINISHED_KEPT = 100;
@@ -38,10 +38,11 @@ public record Operations(
     public Operations {
         running = Collections.unmodifiableSortedMap(new TreeMap<>(running));
         finished = List.copyOf(finished);
-        cleanings = cleanings.stream().sorted(PendingDeletion.ORDER).toList();
+        deletions = deletions.stream().sorted(PendingDeletion.ORDER).toList();
         if (running.values().stream().anyMatch(operation -> operation.status().isOver())
                 || finished.stream().anyMatch(operation -> !operation.status().isOver())) {
-            throw new IllegalArgumentException("an operation that is over among the running, or a running one not");
+            throw new IllegalArgumentException(
+                    "a finished operation is listed as running, or a running one as finished");
         }
     }
 
@@ -55,7 +56,7 @@ public record Operations(
         return null;
     }
 
-    /** The running operation of each shard that has one: for whoever looks at all shards. */
+    /** The running operation of each shard that has one, for callers that scan all shards. */
     public SortedMap<ShardId, Operation> byShard() {
         SortedMap<ShardId, Operation> byShard = new TreeMap<>();
         running.values().forEach(operation -> byShard.put(operation.order().shard(), operation));
@@ -76,10 +77,10 @@ public record Operations(
     }
 
     /** What is to be deleted at this server of this shard; null if nothing is. */
-    public @Nullable PendingDeletion cleaning(ShardId shard, ServerId server) {
-        for (PendingDeletion cleaning : cleanings) {
-            if (cleaning.isAt(shard, server)) {
-                return cleaning;
+    public @Nullable PendingDeletion deletion(ShardId shard, ServerId server) {
+        for (PendingDeletion deletion : deletions) {
+            if (deletion.isAt(shard, server)) {
+                return deletion;
             }
         }
         return null;
@@ -97,28 +98,28 @@ public record Operations(
         } else {
             stillRunning.put(operation.number(), operation);
         }
-        return new Operations(Math.max(started, operation.number()), paused, stillRunning, over, cleanings);
+        return new Operations(Math.max(started, operation.number()), paused, stillRunning, over, deletions);
     }
 
-    /** The same with one more replica to be deleted; an older wish for the same one is replaced. */
-    public Operations with(PendingDeletion cleaning) {
-        List<PendingDeletion> all = new ArrayList<>(without(cleaning.shard(), cleaning.server()).cleanings);
-        all.add(cleaning);
+    /** The same with one more replica to be deleted; an older pending deletion of the same one is replaced. */
+    public Operations with(PendingDeletion deletion) {
+        List<PendingDeletion> all = new ArrayList<>(without(deletion.shard(), deletion.server()).deletions);
+        all.add(deletion);
         return new Operations(started, paused, running, finished, all);
     }
 
     /** The same without anything to be deleted of this shard at this server. */
     public Operations without(ShardId shard, ServerId server) {
-        List<PendingDeletion> others = cleanings.stream()
-                .filter(cleaning -> !cleaning.isAt(shard, server))
+        List<PendingDeletion> others = deletions.stream()
+                .filter(deletion -> !deletion.isAt(shard, server))
                 .toList();
         return new Operations(started, paused, running, finished, others);
     }
 
     /** The same without anything to be deleted at this server. */
     public Operations without(ServerId server) {
-        List<PendingDeletion> others = cleanings.stream()
-                .filter(cleaning -> !cleaning.server().equals(server))
+        List<PendingDeletion> others = deletions.stream()
+                .filter(deletion -> !deletion.server().equals(server))
                 .toList();
         return new Operations(started, paused, running, finished, others);
     }
@@ -133,6 +134,6 @@ public record Operations(
 
     /** The same, paused or not. */
     public Operations withPaused(boolean nowPaused) {
-        return new Operations(started, nowPaused, running, finished, cleanings);
+        return new Operations(started, nowPaused, running, finished, deletions);
     }
 }

@@ -7,8 +7,8 @@ import java.util.Comparator;
 import java.util.Objects;
 
 /**
- * A replica that is no voter any more, or never became one, and that its server is to delete, whenever it can be reached.
- * Kept until the server says that it has done so, or is itself gone for good.
+ * A replica that is no longer a voter, or never became one, and that its server must delete once it is reachable. Kept
+ * until the server confirms the deletion or is removed.
  *
  * @param shard the shard
  * @param group its incarnation
@@ -30,8 +30,9 @@ public record PendingDeletion(
         Objects.requireNonNull(server, "server");
         Objects.requireNonNull(configuration, "configuration");
         if (epoch < 1 || configuration.voters().contains(server)) {
-            throw new IllegalArgumentException("cleaning of shard " + shard + " at " + server + ": epoch " + epoch
-                    + ", voters " + configuration.voters() + " (expected: epoch 1 or more, another server's)");
+            throw new IllegalArgumentException("deletion of shard " + shard + " at " + server + ": epoch " + epoch
+                    + ", voters " + configuration.voters()
+                    + " (expected: epoch 1 or more, and the server not among the voters)");
         }
     }
 

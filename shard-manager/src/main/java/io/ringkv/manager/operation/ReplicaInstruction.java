@@ -3,7 +3,7 @@ package io.ringkv.manager.operation;
 import io.ringkv.common.id.ServerId;
 import java.util.List;
 
-/** What a server is told to do with its replica for an operation. */
+/** An instruction that an operation gives to a server for its replica. */
 public sealed interface ReplicaInstruction {
 
     /**

@@ -1,8 +1,8 @@
 package io.ringkv.manager.operation;
 
-/** What a server's ledger says of its replica of a shard. */
+/** The state of a replica in its server's ledger, as reported in heartbeats. */
 public enum ReportedLedgerState {
-    /** Nothing, or nothing was heard of it. */
+    /** The ledger has no entry, or the server has not reported. */
     NOTHING,
     /** It exists, without voters. */
     PREPARED,

@@ -1,9 +1,9 @@
 package io.ringkv.manager.operation;
 
-/** Who wants an operation. */
+/** The origin of an operation. */
 public enum Requester {
     /** The manager's own rules. */
     POLICY,
-    /** A person. */
+    /** An operator. */
     OPERATOR
 }

@@ -7,9 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What reports show of a shard at one instant.
+ * The state of a shard at one instant, according to heartbeats.
  *
- * @param leader the ready leader of the highest term among servers that are heard; null if there is none
+ * @param leader the ready leader of the highest term among responsive servers; null if there is none
  * @param replicas of all voters, and of the source and target of the operation
  * @param isContested replicas differ, and the shard must not be copied before it is known which are right
  */

@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which step follows which. Part of the replicated state machine: a change needs a new level.
+ * Defines the order of an operation's steps. Part of the replicated state machine: a change needs a new level.
  *
  * <pre>
  * MOVE_REPLICA     TRANSFER unless it is the only voter, FENCE_ADD, PREPARE, ADD, TRANSFER_AWAY, FENCE_REMOVE, REMOVE,
@@ -21,17 +21,17 @@ import org.jspecify.annotations.Nullable;
  *                  if that cannot be done either, UNDO_FENCE, UNDO_SETTLE, and the shard keeps a replica too many
  * </pre>
  *
- * <p>The replacement of a dead server prepares its successor before anything is removed, so that nothing is when there is
- * none; the second PREPARE is over at once if the replica is still there.
+ * <p>The replacement of a dead server prepares its successor before anything is removed, so that nothing is removed
+ * when there is no successor; the second PREPARE finishes at once if the replica is still there.
  */
 public final class StepTransitions {
 
     private StepTransitions() {}
 
     /** An operation at its first step. */
-    public static Operation begin(long number, OperationOrder order, CommittedShardState books) {
-        OperationStep first = firstStep(order, books.voters());
-        long epoch = first.isFence() ? books.reservedEpoch() + 1 : 0;
+    public static Operation begin(long number, OperationOrder order, CommittedShardState committed) {
+        OperationStep first = firstStep(order, committed.voters());
+        long epoch = first.isFence() ? committed.reservedEpoch() + 1 : 0;
         return new Operation(number, order, OperationStatus.RUNNING, first, epoch, 1, 0, null, "");
     }
 
@@ -42,25 +42,26 @@ public final class StepTransitions {
      * @return null if the facts do not show that the step is over
      */
     public static @Nullable Transition advance(
-            Operation operation, CommittedShardState books, @Nullable VoterConfiguration facts) {
+            Operation operation, CommittedShardState committed, @Nullable VoterConfiguration facts) {
         OperationOrder order = operation.order();
         return switch (operation.step()) {
             case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, PREPARE -> {
-                OperationStep next = nextStep(order, operation.step(), books.voters());
+                OperationStep next = nextStep(order, operation.step(), committed.voters());
                 yield next == null
                         ? only(over(operation, OperationStatus.DONE))
-                        : only(at(operation, next, books.reservedEpoch()));
+                        : only(at(operation, next, committed.reservedEpoch()));
             }
-            case ADD -> changed(operation, books, facts, with(books.voters(), order.requireTarget()), List.of());
+            case ADD ->
+                changed(operation, committed, facts, with(committed.voters(), order.requireTarget()), List.of());
             case REMOVE -> {
                 ServerId leaving = operation.leaving();
                 yield leaving == null
                         ? null
-                        : changed(operation, books, facts, without(books.voters(), leaving), List.of(leaving));
+                        : changed(operation, committed, facts, without(committed.voters(), leaving), List.of(leaving));
             }
-            case CLEAN -> only(cleaned(operation, books));
-            case UNDO_FENCE -> only(at(operation, OperationStep.UNDO_SETTLE, books.reservedEpoch()));
-            case UNDO_SETTLE -> facts == null ? null : settled(operation, books, facts);
+            case CLEAN -> only(cleaned(operation, committed));
+            case UNDO_FENCE -> only(at(operation, OperationStep.UNDO_SETTLE, committed.reservedEpoch()));
+            case UNDO_SETTLE -> facts == null ? null : settled(operation, committed, facts);
         };
     }
 
@@ -71,10 +72,10 @@ public final class StepTransitions {
      * @return null if there is nothing to undo any more
      */
     public static @Nullable Transition undo(
-            Operation operation, CommittedShardState books, UndoGoal wanted, String cause, long epochSeen) {
+            Operation operation, CommittedShardState committed, UndoGoal wanted, String cause, long epochSeen) {
         UndoGoal goal =
                 wanted == UndoGoal.RETRY && operation.attempt() >= Operation.MAX_ATTEMPTS ? UndoGoal.FAIL : wanted;
-        CommittedShardState above = books.above(epochSeen);
+        CommittedShardState above = committed.above(epochSeen);
         String clipped = clip(cause);
         if (operation.isReversing() && wanted == UndoGoal.FAIL) {
             return only(at(undoing(operation, goal, clipped), OperationStep.UNDO_FENCE, above.reservedEpoch()));
@@ -101,7 +102,7 @@ public final class StepTransitions {
     /** The voters are as the step wants them, or it is not over. */
     private static @Nullable Transition changed(
             Operation operation,
-            CommittedShardState books,
+            CommittedShardState committed,
             @Nullable VoterConfiguration facts,
             List<ServerId> wanted,
             List<ServerId> toClean) {
@@ -110,47 +111,51 @@ public final class StepTransitions {
         }
         OperationStep next = nextStep(operation.order(), operation.step(), wanted);
         Operation after =
-                next == null ? over(operation, OperationStatus.DONE) : at(operation, next, books.reservedEpoch());
+                next == null ? over(operation, OperationStatus.DONE) : at(operation, next, committed.reservedEpoch());
         return new Transition(after, wanted, toClean);
     }
 
-    private static Operation cleaned(Operation operation, CommittedShardState books) {
+    private static Operation cleaned(Operation operation, CommittedShardState committed) {
         UndoGoal goal = operation.undoGoal();
         if (operation.status() != OperationStatus.UNDOING || goal == null) {
             return over(operation, OperationStatus.DONE);
         }
         ServerId target = operation.leaving();
-        return goal == UndoGoal.RETRY && (target == null || !books.cleaning().contains(target))
-                ? again(operation, books.voters(), books.reservedEpoch())
+        return goal == UndoGoal.RETRY
+                        && (target == null || !committed.pendingDeletions().contains(target))
+                ? again(operation, committed.voters(), committed.reservedEpoch())
                 : over(operation, goal == UndoGoal.CANCEL ? OperationStatus.CANCELLED : OperationStatus.FAILED);
     }
 
-    /** After a fence that lets nothing happen any more: what has happened. */
+    /** Determines what took effect, after a fence that prevents any further change. */
     private static @Nullable Transition settled(
-            Operation operation, CommittedShardState books, VoterConfiguration facts) {
+            Operation operation, CommittedShardState committed, VoterConfiguration facts) {
         OperationOrder order = operation.order();
         Set<ServerId> reported = Set.copyOf(facts.voters());
-        List<ServerId> before = books.voters();
+        List<ServerId> before = committed.voters();
         if (reported.equals(Set.copyOf(before))) {
-            return concluded(operation, books, null, List.of());
+            return concluded(operation, committed, null, List.of());
         }
         ServerId target = order.target();
         ServerId source = order.source();
         if (target != null && reported.equals(Set.copyOf(with(before, target)))) {
-            return concluded(operation, books, with(before, target), List.of());
+            return concluded(operation, committed, with(before, target), List.of());
         }
         for (ServerId gone : new ServerId[] {source, target}) {
             if (gone != null && reported.equals(Set.copyOf(without(before, gone)))) {
-                return concluded(operation, books, without(before, gone), List.of(gone));
+                return concluded(operation, committed, without(before, gone), List.of(gone));
             }
         }
         return null;
     }
 
-    /** Where it goes from here, all that was sent being void. */
+    /** The next state of the operation, now that all earlier instructions are fenced off. */
     private static Transition concluded(
-            Operation operation, CommittedShardState books, @Nullable List<ServerId> changed, List<ServerId> toClean) {
-        List<ServerId> voters = changed == null ? books.voters() : changed;
+            Operation operation,
+            CommittedShardState committed,
+            @Nullable List<ServerId> changed,
+            List<ServerId> toClean) {
+        List<ServerId> voters = changed == null ? committed.voters() : changed;
         OperationOrder order = operation.order();
         UndoGoal goal = operation.undoGoal() == null ? UndoGoal.FAIL : operation.undoGoal();
         boolean changesVoters = order.kind().changesVoters();
@@ -161,7 +166,7 @@ public final class StepTransitions {
             Operation forward = forward(operation);
             boolean waits = order.kind() != OperationKind.REPLACE_REPLICA && !toClean.isEmpty();
             Operation after = waits
-                    ? at(forward, OperationStep.CLEAN, books.reservedEpoch())
+                    ? at(forward, OperationStep.CLEAN, committed.reservedEpoch())
                     : over(forward, OperationStatus.DONE);
             return new Transition(after, changed, toClean);
         }
@@ -170,13 +175,14 @@ public final class StepTransitions {
             if (!all.contains(order.target())) {
                 all.add(order.target());
             }
-            return new Transition(at(operation, OperationStep.CLEAN, books.reservedEpoch()), changed, all);
+            return new Transition(at(operation, OperationStep.CLEAN, committed.reservedEpoch()), changed, all);
         }
         if (goal == UndoGoal.CANCEL && order.kind() == OperationKind.MOVE_REPLICA && hasCome) {
-            return new Transition(at(operation, OperationStep.TRANSFER_AWAY, books.reservedEpoch()), changed, toClean);
+            return new Transition(
+                    at(operation, OperationStep.TRANSFER_AWAY, committed.reservedEpoch()), changed, toClean);
         }
         Operation after = switch (goal) {
-            case RETRY -> again(operation, voters, books.reservedEpoch());
+            case RETRY -> again(operation, voters, committed.reservedEpoch());
             case FAIL -> over(operation, OperationStatus.FAILED);
             case CANCEL -> over(operation, OperationStatus.CANCELLED);
         };
@@ -189,7 +195,7 @@ public final class StepTransitions {
                 if (voters.contains(order.requireTarget())) {
                     yield OperationStep.TRANSFER_AWAY;
                 }
-                // The only voter can hand over to nobody before the target is there.
+                // The only voter cannot transfer leadership before the target has joined.
                 yield voters.size() == 1 ? OperationStep.FENCE_ADD : OperationStep.TRANSFER;
             }
             case REPLACE_REPLICA ->

@@ -6,7 +6,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What becomes of an operation.
+ * The result of advancing or undoing an operation.
  *
  * @param operation as it is from now on
  * @param voters who votes in the shard from now on, in the order of the shard record; null if that has not changed

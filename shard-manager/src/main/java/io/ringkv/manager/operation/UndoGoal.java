@@ -1,6 +1,6 @@
 package io.ringkv.manager.operation;
 
-/** What comes after an operation was undone; of two goals the later one here counts. */
+/** The outcome of an operation once it has been undone. Of two goals, the one declared later wins. */
 public enum UndoGoal {
     /** It begins again, if it may. */
     RETRY,

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Who votes in a shard, by a committed entry of its log.
+ * The voters of a shard according to a committed entry of its log.
  *
  * @param voters by id
  * @param term Raft term of the entry

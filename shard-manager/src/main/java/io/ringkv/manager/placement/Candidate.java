@@ -4,7 +4,7 @@ import io.ringkv.common.id.ServerId;
 import java.util.Objects;
 
 /**
- * A server that may be given replicas.
+ * A server that is a candidate for receiving replicas.
  *
  * @param server its id
  * @param zone failure domain it stands in; servers without a label have the empty text and together count as one zone

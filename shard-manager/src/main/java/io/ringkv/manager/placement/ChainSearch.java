@@ -8,21 +8,22 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out where something that servers have a number of can be passed on, so that the numbers become more even: from a
- * server to one that has at least two less, or else along a chain of servers between two such.
+ * Finds transfers that balance a per-server count, such as replicas or leaders: from a server to one that has at least
+ * two fewer, either directly or along a chain of servers.
  *
- * <p><b>Goals.</b> (1) When nothing is found in a fresh search, there is no such chain, and then no other assignment is more
- * even (as with semi-matchings: Harvey, Ladner, Lovász, Tamir 2006). (2) Chains are as short as can be. (3) Any part of
- * what one search finds may be carried out, and the rest not, without making anything less even; and what is left to do then
- * never undoes it.
+ * <p><b>Goals.</b> (1) When nothing is found in a fresh search, there is no such chain, and then no other assignment is
+ * more even (as with semi-matchings: Harvey, Ladner, Lovász, Tamir 2006). (2) Chains are as short as can be. (3) Any
+ * part of what one search finds may be carried out, and the rest not, without making anything less even; and what is
+ * left to do then never undoes it.
  *
  * <p><b>Constraints.</b> Within one search a server that has gained does not lose, and one that has lost does not gain.
  *
- * <p><b>Algorithm.</b> Counts from the highest downwards: breadth first from all servers with that count or more, until a
- * server is met that has at least two less. Of the chain to it only the last hop is given out, because carrying out an
- * earlier one alone would make things worse; after the last hop, the chain that is left is shorter, and is found in the next
- * search. Every hop therefore lowers the sum of the squared counts, or leaves it and shortens the chain: so searching comes
- * to an end. From servers below which nothing was met once, nothing is looked for again in the same search.
+ * <p><b>Algorithm.</b> Counts from the highest downwards: breadth first from all servers with that count or more, until
+ * a server is met that has at least two less. Of the chain to it only the last hop is given out, because carrying out
+ * an earlier one alone would make things worse; after the last hop, the chain that is left is shorter, and is found in
+ * the next search. Every hop therefore lowers the sum of the squared counts, or leaves it and shortens the chain: so
+ * searching comes to an end. From servers below which nothing was met once, nothing is looked for again in the same
+ * search.
  *
  * <p>Example, counts a 4, b 3, c 2, where a can pass on to b only and b to c: first b passes one to c, then a one to b.
  *
@@ -30,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ChainSearch {
 
-    /** What is passed on. */
+    /** The items being balanced. */
     public interface Passing {
         /** How many a server has. */
         int count(int server);

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold of every replica the planner places, whatever it gains: another server than those of the shard's other
- * replicas; a server that is ACTIVE, heard and not in maintenance; a zone that does not hold its share of the shard yet;
- * enough free disk.
+ * Checks the hard constraints on every replica that the planner places: the server holds no other replica of the shard;
+ * it is ACTIVE, responsive and not in maintenance; its zone does not hold its share of the shard yet; and it has enough
+ * free disk space.
  *
  * <p>Reads a layout while it changes. Used by one thread.
  */
@@ -66,11 +66,11 @@ public final class Constraints {
 
     private @Nullable Obstacle obstacleOfServer(int target) {
         ServerView server = layout.server(target);
-        return switch (layout.standing(target)) {
+        return switch (layout.eligibility(target)) {
             case SERVING -> null;
             case DEAD -> Obstacle.GONE;
             case LEAVING -> Obstacle.LEAVING;
-            case RESTING -> {
+            case UNAVAILABLE -> {
                 if (server.isInMaintenance()) {
                     yield Obstacle.IN_MAINTENANCE;
                 }
@@ -119,6 +119,6 @@ public final class Constraints {
         }
         List<String> parts = new ArrayList<>();
         counts.forEach((obstacle, count) -> parts.add(count + " " + obstacle.text()));
-        return parts.isEmpty() ? "there is no other" : String.join(", ", parts);
+        return parts.isEmpty() ? "there is no other server" : String.join(", ", parts);
     }
 }

@@ -15,8 +15,9 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * A view in numbers, on which changes can be tried: servers, zones and shards count from 0 in the order of the view. It
- * shows every operation under way as if it had succeeded. A change costs about as much as a shard has voters.
+ * A mutable, index-based copy of a {@link PlacementView} on which the planner tries out changes. Servers, zones and
+ * shards are numbered from 0 in the order of the view. It shows every running operation as if it had succeeded. The
+ * cost of a change is proportional to the number of the shard's voters.
  *
  * <p>Used by one thread.
  */
@@ -27,7 +28,7 @@ public final class Layout {
 
     private final PlacementView view;
     private final Map<ServerId, Integer> numbers = new HashMap<>();
-    private final ServerEligibility[] standings;
+    private final ServerEligibility[] eligibilities;
     private final int[] zoneOf;
     private final int[] zoneLimits;
     private final int[][] voters;
@@ -46,18 +47,18 @@ public final class Layout {
 
     private final ServersByCount serving = new ServersByCount();
     private final List<ServersByCount> servingInZone = new ArrayList<>();
-    private final SharedShardCounts companions;
+    private final SharedShardCounts sharedShardCounts;
 
     public Layout(PlacementView view) {
         this.view = view;
         int servers = view.servers().size();
         int shards = view.shards().size();
-        this.standings = new ServerEligibility[servers];
+        this.eligibilities = new ServerEligibility[servers];
         List<Candidate> all = new ArrayList<>(servers);
         for (int server = 0; server < servers; server++) {
             ServerView seen = view.servers().get(server);
             numbers.put(seen.server(), server);
-            standings[server] = ServerEligibility.of(seen);
+            eligibilities[server] = ServerEligibility.of(seen);
             all.add(new Candidate(seen.server(), seen.zone()));
             shardsOn.add(new TreeSet<>());
         }
@@ -78,10 +79,10 @@ public final class Layout {
             place(shard, view.shards().get(shard));
         }
         sortServing(zones.zones());
-        this.companions = new SharedShardCounts(this);
+        this.sharedShardCounts = new SharedShardCounts(this);
     }
 
-    /** How many replicas of a shard each zone may hold, reckoned from the servers that are to stay. */
+    /** How many replicas of a shard each zone may hold, computed from the servers that are to stay. */
     private int[] limitsPerShard(PlacementView view, int zones) {
         List<Candidate> places = new ArrayList<>();
         int[] zoneOfPlace = new int[view.servers().size()];
@@ -135,8 +136,8 @@ public final class Layout {
         for (int zone = 0; zone < zones; zone++) {
             servingInZone.add(new ServersByCount());
         }
-        for (int server = 0; server < standings.length; server++) {
-            if (standings[server] == ServerEligibility.SERVING) {
+        for (int server = 0; server < eligibilities.length; server++) {
+            if (eligibilities[server] == ServerEligibility.SERVING) {
                 serving.add(server, replicas(server));
                 servingInZone.get(zoneOf[server]).add(server, replicas(server));
             }
@@ -148,7 +149,7 @@ public final class Layout {
     }
 
     public int servers() {
-        return standings.length;
+        return eligibilities.length;
     }
 
     public int shards() {
@@ -184,23 +185,23 @@ public final class Layout {
         return view.shards().get(shard);
     }
 
-    /** Name of the server for people. */
+    /** The display name of the server. */
     public String label(int server) {
         return server(server).label();
     }
 
-    public ServerEligibility standing(int server) {
-        return standings[server];
+    public ServerEligibility eligibility(int server) {
+        return eligibilities[server];
     }
 
-    /** Whether the server counts when it is reckoned how many servers and zones there are. */
+    /** Whether the server counts when it is computed how many servers and zones there are. */
     public boolean isPlace(int server) {
-        return standings[server].isStaying() && server(server).state() != ServerState.JOINING;
+        return eligibilities[server].isStaying() && server(server).state() != ServerState.JOINING;
     }
 
     /** Whether the replica of this server takes part in majorities now. */
     public boolean isAlive(int shard, int server) {
-        return server(server).isHeard() && standings[server] != ServerEligibility.DEAD && !hasFailed(shard, server);
+        return server(server).isHeard() && eligibilities[server] != ServerEligibility.DEAD && !hasFailed(shard, server);
     }
 
     /** Whether the replica has failed for long, whatever its server does. */
@@ -230,12 +231,15 @@ public final class Layout {
         return leaders[shard];
     }
 
-    /** Whether nothing more may be proposed for the shard: something is, was just now, or is not to be. */
+    /**
+     * Whether no further change may be proposed for the shard: one is running, one was just proposed, or the shard is
+     * on hold.
+     */
     public boolean isBusy(int shard) {
         return isBusy[shard] || shard(shard).isOnHold();
     }
 
-    /** Whether a replica may be moved for good order only: every voter answers, and none of them is lost. */
+    /** Whether a replica may be moved for a reason other than repair: every voter answers, and none is lost. */
     public boolean isMovable(int shard) {
         if (isBusy(shard)) {
             return false;
@@ -252,7 +256,7 @@ public final class Layout {
     public int stayingInZone(int shard, int zone, int except) {
         int count = 0;
         for (int voter : voters[shard]) {
-            if (voter != except && zoneOf[voter] == zone && standings[voter].isStaying()) {
+            if (voter != except && zoneOf[voter] == zone && eligibilities[voter].isStaying()) {
                 count++;
             }
         }
@@ -293,8 +297,8 @@ public final class Layout {
     }
 
     /** Which servers share how many shards. */
-    public SharedShardCounts companions() {
-        return companions;
+    public SharedShardCounts sharedShardCounts() {
+        return sharedShardCounts;
     }
 
     /**
@@ -305,14 +309,14 @@ public final class Layout {
      */
     public void change(int shard, int source, int target) {
         isBusy[shard] = true;
-        companions.forget(shard);
+        sharedShardCounts.forget(shard);
         if (source != NONE) {
             take(shard, source);
         }
         if (target != NONE) {
             give(shard, target);
         }
-        companions.learn(shard);
+        sharedShardCounts.learn(shard);
     }
 
     /** Changes the leader of a shard, which counts as busy from then on. */
@@ -324,22 +328,24 @@ public final class Layout {
     }
 
     /**
-     * The view with everything done that is shown here: nothing is under way any more, and data lies on the disks of the
-     * servers that hold it.
+     * The view with everything done that is shown here: nothing is in progress any more, and data lies on the disks of
+     * the servers that hold it.
      */
     public PlacementView asView() {
-        List<ServerView> servers =
-                IntStream.range(0, standings.length).mapToObj(this::withDisk).toList();
+        List<ServerView> servers = IntStream.range(0, eligibilities.length)
+                .mapToObj(this::withDisk)
+                .toList();
         List<ShardView> shards = new ArrayList<>(voters.length);
         for (int shard = 0; shard < voters.length; shard++) {
-            List<ServerId> holding = new ArrayList<>();
+            List<ServerId> ledgerState = new ArrayList<>();
             for (int voter : voters[shard]) {
-                holding.add(server(voter).server());
+                ledgerState.add(server(voter).server());
             }
             int leading = leaders[shard];
             shards.add(shard(shard)
                     .withVoters(
-                            holding, leading == NONE ? null : server(leading).server()));
+                            ledgerState,
+                            leading == NONE ? null : server(leading).server()));
         }
         return new PlacementView(servers, shards, view.replicationFactor(), view.tolerances());
     }
@@ -392,7 +398,7 @@ public final class Layout {
     }
 
     private void recount(int server, int before) {
-        if (standings[server] == ServerEligibility.SERVING) {
+        if (eligibilities[server] == ServerEligibility.SERVING) {
             serving.change(server, before, replicas(server));
             servingInZone.get(zoneOf[server]).change(server, before, replicas(server));
         }

@@ -4,7 +4,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.manager.operation.OperationKind;
 import org.jspecify.annotations.Nullable;
 
-/** Plays changes of shards on a layout. */
+/** Applies shard operations to a {@link Layout}. */
 public final class Moves {
 
     private Moves() {}

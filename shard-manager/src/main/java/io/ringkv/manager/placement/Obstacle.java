@@ -1,16 +1,16 @@
 package io.ringkv.manager.placement;
 
-/** Why a server cannot be given a replica of a shard. In the order in which they are looked for. */
+/** A reason why a server cannot receive a replica of a shard. Declared in the order in which they are checked. */
 public enum Obstacle {
     GONE("gone"),
-    LEAVING("being emptied"),
-    NOT_TAKEN_IN("not yet taken in"),
+    LEAVING("being drained"),
+    NOT_TAKEN_IN("not active yet"),
     IN_MAINTENANCE("in maintenance"),
-    SILENT("silent"),
-    AVOIDED("to which copies fail again and again"),
-    HOLDS_REPLICA("with a replica of it already"),
-    ZONE_FULL("in a zone that holds enough of its replicas"),
-    DISK_FULL("with too little free disk");
+    SILENT("unresponsive"),
+    AVOIDED("to which copies have failed repeatedly"),
+    HOLDS_REPLICA("already holding a replica of the shard"),
+    ZONE_FULL("in a zone that already has its share of the replicas"),
+    DISK_FULL("with too little free disk space");
 
     private final String text;
 
@@ -18,7 +18,7 @@ public enum Obstacle {
         this.text = text;
     }
 
-    /** For people, after a number of servers or a server's name and "is". */
+    /** Human-readable text that follows a number of servers. */
     String text() {
         return text;
     }

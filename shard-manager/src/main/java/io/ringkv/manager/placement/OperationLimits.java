@@ -11,15 +11,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * How much may be under way at once. One operation per shard, always.
+ * Limits on concurrent operations. A shard never has more than one.
  *
- * @param changesPerServer operations that change voters and take from or give to the same living server; too small makes
- *     repair slow, too large slows down what the server does for clients
+ * @param changesPerServer operations that change voters and take from or give to the same living server; too small
+ *     makes repair slow, too large slows down what the server does for clients
  * @param changesPerCluster operations that change voters, altogether, in a small cluster
- * @param transfersPerCluster transfers of leadership, altogether, in a small cluster; each costs its shard a moment without
- *     leader
- * @param serversPerChange in a large cluster as many of either as there are living servers in so many, if that is more: what
- *     a cluster can bear grows with it, and so does what one dead server leaves to repair
+ * @param transfersPerCluster transfers of leadership, altogether, in a small cluster; each costs its shard a moment
+ *     without leader
+ * @param serversPerChange in a large cluster, one change and one transfer are allowed for every so many live servers,
+ *     if that is more: a cluster's capacity grows with its size, and so does the repair work after a server dies
  * @param bytesPerSecond at most so many bytes are copied to one server per second; used here for estimates
  * @param overheadMillis what an operation takes beside copying, for estimates: some heartbeats per step
  */
@@ -61,7 +61,7 @@ public record OperationLimits(
         return Math.max(changesPerCluster, livingServers(view) / serversPerChange);
     }
 
-    /** Transfers of leadership that may be under way at once, altogether. */
+    /** Transfers of leadership that may be in progress at once, altogether. */
     public int transfersAtOnce(PlacementView view) {
         return Math.max(transfersPerCluster, livingServers(view) / serversPerChange);
     }
@@ -73,10 +73,10 @@ public record OperationLimits(
     }
 
     /**
-     * Those of the proposals that may start now, in their order; one that finds no room lets later ones pass. What is under
-     * way on a shard that has lost its majority waits, maybe for ever, and takes no room from the repair of others.
+     * The proposals that may start now, in order; one that exceeds a limit does not block later ones. An operation on a
+     * shard that has lost its majority may wait indefinitely, so it does not count against the limits.
      *
-     * @param view the view they were made from, with what is under way already
+     * @param view the view they were made from, with what is in progress already
      */
     public List<ShardChange> admit(List<ShardChange> proposals, PlacementView view) {
         InFlight inFlight = new InFlight(changesAtOnce(view), transfersAtOnce(view));
@@ -121,7 +121,7 @@ public record OperationLimits(
         return servers;
     }
 
-    /** What is under way, counted. */
+    /** What is in progress, counted. */
     private final class InFlight {
 
         private final Set<ShardId> shards = new HashSet<>();

@@ -1,14 +1,14 @@
 package io.ringkv.manager.placement;
 
-/** Why a change is proposed. In order of urgency. */
+/** The rule that causes a proposed change. Declared in order of urgency. */
 public enum PlacementRule {
     /** A replica on a dead server is replaced, or removed if the shard has voters enough. */
     REPLACE_DEAD("replace-dead"),
     /** A shard with too few voters gets one more. */
     ADD_MISSING("add-missing"),
-    /** Leaders leave a server that is being emptied, in maintenance, or read-only. */
+    /** Leaders leave a server that is being drained, in maintenance, or read-only. */
     LEAD_ELSEWHERE("lead-elsewhere"),
-    /** Replicas leave a server that is being emptied. */
+    /** Replicas leave a server that is being drained. */
     EMPTY_SERVER("empty-server"),
     /** A shard has more replicas in one zone than it needs to. */
     SPREAD_ZONES("spread-zones"),
@@ -27,12 +27,12 @@ public enum PlacementRule {
         this.text = text;
     }
 
-    /** Name for people and reports. */
+    /** The name shown to operators and in reports. */
     public String text() {
         return text;
     }
 
-    /** Whether it mends what is wrong, as opposed to evening out what is merely uneven. */
+    /** Whether it repairs a violation, as opposed to rebalancing. */
     public boolean isRepair() {
         return compareTo(EVEN_REPLICAS) < 0;
     }

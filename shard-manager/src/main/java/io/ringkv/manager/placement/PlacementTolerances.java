@@ -1,12 +1,12 @@
 package io.ringkv.manager.placement;
 
 /**
- * What the planner lets be.
+ * Thresholds within which the planner leaves a placement unchanged.
  *
- * @param diskReservePercent a server is given no replica that would leave less of its disk free; too small fills disks, too
- *     large wastes them
- * @param loadPercent data of a server may be above the average by so much before it is evened out; too small moves data for
- *     nothing, too large leaves full servers beside empty ones
+ * @param diskReservePercent a server is given no replica that would leave less of its disk free; too small fills disks,
+ *     too large wastes them
+ * @param loadPercent data of a server may be above the average by so much before it is rebalanced; too small moves data
+ *     for nothing, too large leaves full servers beside empty ones
  * @param loadBytes and by at least so many bytes: below that, moving costs more than it gains
  */
 public record PlacementTolerances(int diskReservePercent, int loadPercent, long loadBytes) {

@@ -10,13 +10,12 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Everything the planner looks at, at one instant: what the manager's log says, who is heard, and what servers report.
- * Immutable.
+ * The planner's input at one instant: the replicated state, server liveness and the servers' reports. Immutable.
  *
  * @param servers all servers that are registered or hold a replica, in ascending order of their ids
  * @param shards all shards, in ascending order of their ids
  * @param replicationFactor wanted voters per shard
- * @param tolerances what the planner lets be
+ * @param tolerances thresholds within which nothing is changed
  */
 public record PlacementView(
         List<ServerView> servers, List<ShardView> shards, int replicationFactor, PlacementTolerances tolerances) {
@@ -65,8 +64,9 @@ public record PlacementView(
     }
 
     /**
-     * Whether so many voters are gone that nothing can change in the shard before one of them returns, or an operator gives them up:
-     * those on dead servers, and those that have failed on servers that live. Where nobody leads those count at once.
+     * Whether so many voters are lost that the shard cannot change until one returns or an operator recovers it. Counts
+     * voters on dead servers and failed replicas on live ones; in a shard without a leader, failed replicas count
+     * immediately.
      */
     public boolean isLost(ShardView shard) {
         Set<ServerId> gone = new HashSet<>(shard.faults().failed());

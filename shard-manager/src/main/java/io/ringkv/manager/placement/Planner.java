@@ -9,14 +9,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** The whole policy in one call: first mend, then even out. */
+/** The entry point of the placement policy: proposes repairs first, then rebalancing. */
 public final class Planner {
 
     private Planner() {}
 
     /**
-     * What to do now, most urgent first; empty when there is nothing. As long as something can be mended nothing is evened
-     * out: what is mended may even it out for nothing. What cannot be mended, or is on hold, keeps nothing waiting.
+     * The changes to make now, most urgent first; empty if there are none. Rebalancing waits while a repair is
+     * possible, because the repair may improve the balance at no extra cost. Problems that cannot be repaired or are on
+     * hold do not delay it.
      */
     public static List<ShardChange> propose(PlacementView view) {
         return propose(view, PlacementChecker.check(view));
@@ -38,20 +39,20 @@ public final class Planner {
         if (!repairs.isEmpty()) {
             return List.copyOf(repairs);
         }
-        return isToBeMendedSoon(view) ? List.of() : Balancer.propose(view);
+        return needsRepairSoon(view) ? List.of() : Balancer.propose(view);
     }
 
     /**
-     * Whether a shard shows what is wrong with it as soon as what is under way on it is done: a replica of a server that is
-     * being emptied waits until its leader has gone elsewhere, and one of two missing replicas for the other. What is evened
-     * out before would have to be evened out again.
+     * Whether a shard will need repair as soon as its running operation ends: a replica on a draining server waits
+     * until leadership has moved away, and the second of two missing replicas waits for the first. Rebalancing before
+     * that would have to be redone.
      */
-    private static boolean isToBeMendedSoon(PlacementView view) {
+    private static boolean needsRepairSoon(PlacementView view) {
         Set<ShardId> changing = new HashSet<>();
         List<ShardView> shards = new ArrayList<>();
         for (ShardView shard : view.shards()) {
             ShardOperation operation = shard.operation();
-            // What is under way on a shard without majority may never end: nothing waits for it.
+            // What is in progress on a shard without majority may never end: nothing waits for it.
             if (operation == null || view.isLost(shard)) {
                 shards.add(shard);
             } else {

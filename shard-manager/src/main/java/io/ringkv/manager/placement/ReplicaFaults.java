@@ -6,10 +6,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * What is wrong with single replicas of a shard although their servers live.
+ * The faults of individual replicas of a shard whose servers are alive.
  *
- * @param unfitToLead voters that shall not be handed the leadership: their replica has failed, lacks entries, or differs
- *     from the others
+ * @param unfitToLead voters that shall not be handed the leadership: their replica has failed, lacks entries, or
+ *     differs from the others
  * @param failed voters whose replica has failed for long: they are replaced as if their servers were dead
  * @param isContested replicas differ, and the shard must not be copied before it is known which are right
  */
@@ -24,7 +24,7 @@ public record ReplicaFaults(Set<ServerId> unfitToLead, Set<ServerId> failed, boo
         failed = Set.copyOf(failed);
     }
 
-    /** What is left of them when these are the voters: who comes back later begins anew. */
+    /** The faults that remain with these voters. A server that becomes a voter again starts without faults. */
     ReplicaFaults among(List<ServerId> voters) {
         return unfitToLead.isEmpty() && failed.isEmpty()
                 ? this

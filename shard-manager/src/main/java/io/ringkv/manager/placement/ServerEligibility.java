@@ -2,15 +2,18 @@ package io.ringkv.manager.placement;
 
 import io.ringkv.common.shardmap.ServerState;
 
-/** What the planner may do with a server. */
+/** Classifies a server by what the planner may do with it. */
 public enum ServerEligibility {
     /** May be given replicas and leaders, and may lose them. */
     SERVING,
-    /** Keeps what it has and gets nothing: silent, in maintenance, not yet taken in, or without luck with copies. */
-    RESTING,
-    /** Shall lose everything it has, and lives. */
+    /**
+     * Keeps its replicas and receives none: it is unresponsive, in maintenance, not active yet, or copies to it have
+     * failed.
+     */
+    UNAVAILABLE,
+    /** Is alive and being drained. */
     LEAVING,
-    /** What it had is lost, at least for now. */
+    /** Its replicas are lost, at least for now. */
     DEAD;
 
     public static ServerEligibility of(ServerView server) {
@@ -18,12 +21,12 @@ public enum ServerEligibility {
             return DEAD;
         }
         if (server.isInMaintenance()) {
-            // An operator who restarts a machine does not want its replicas copied meanwhile, though it be DOWN.
-            return RESTING;
+            // An operator who restarts a machine does not want its replicas copied meanwhile, even if it is DOWN.
+            return UNAVAILABLE;
         }
         return switch (server.state()) {
-            case ACTIVE -> server.isHeard() && !server.isAvoided() ? SERVING : RESTING;
-            case JOINING, SUSPECT -> RESTING;
+            case ACTIVE -> server.isHeard() && !server.isAvoided() ? SERVING : UNAVAILABLE;
+            case JOINING, SUSPECT -> UNAVAILABLE;
             case DRAINING -> LEAVING;
             case DOWN, REMOVED -> DEAD;
         };
@@ -31,6 +34,6 @@ public enum ServerEligibility {
 
     /** Whether its replicas are to stay where they are as far as the server is concerned. */
     boolean isStaying() {
-        return this == SERVING || this == RESTING;
+        return this == SERVING || this == UNAVAILABLE;
     }
 }

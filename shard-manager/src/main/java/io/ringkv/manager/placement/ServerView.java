@@ -8,13 +8,14 @@ import java.util.Objects;
  * A server as the planner sees it.
  *
  * @param server its id
- * @param label its name for people
+ * @param label its display name
  * @param zone failure domain it stands in; servers without a label have the empty text and together count as one zone
  * @param state its state as logged; whether it is silent right now is said by {@code isHeard}
- * @param isHeard whether it has been heard lately and is not about to stop
+ * @param isHeard whether it has sent a heartbeat recently and is not shutting down
  * @param isInMaintenance an operator is at work on it: it leads nothing, is given nothing, and nothing is taken from it
- * @param isReadOnly its disk is so full that it takes nothing that needs space: it leads nothing that another could lead
- * @param isAvoided copies to it fail again and again: it is given nothing for a while
+ * @param isReadOnly its disk is so full that it takes nothing that needs space: it leads nothing that another could
+ *     lead
+ * @param isAvoided copies to it fail repeatedly: it is given nothing for a while
  * @param diskFreeBytes free bytes of its disk
  * @param diskTotalBytes size of its disk in bytes; 0 if not known, and then its disk is no limit
  */
@@ -42,7 +43,7 @@ public record ServerView(
         }
     }
 
-    /** A server that is ACTIVE and heard, on a disk of unknown size. */
+    /** A server that is ACTIVE and responsive, on a disk of unknown size. */
     public static ServerView active(ServerId server, String label, String zone) {
         return new ServerView(server, label, zone, ServerState.ACTIVE, true, false, false, false, 0, 0);
     }
@@ -62,7 +63,7 @@ public record ServerView(
                 diskTotalBytes);
     }
 
-    /** The same server, heard or silent. */
+    /** The same server, responsive or not. */
     public ServerView withHeard(boolean newHeard) {
         return new ServerView(
                 server,

@@ -4,7 +4,7 @@ import java.util.BitSet;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Some servers, sorted by how many of something each has, and of equals by their numbers. */
+/** Groups servers by a count, such as their number of replicas, and orders servers with equal counts by index. */
 public final class ServersByCount {
 
     private final NavigableMap<Integer, BitSet> levels = new TreeMap<>();

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param shard the shard
  * @param change what to do
  * @param rule why
- * @param reason the same for people: a sentence that names servers by their labels
- * @param gain what gets better, for people: a quantity before and after
+ * @param reason the same in human-readable form: a sentence that names servers by their labels
+ * @param gain what gets better, as human-readable text: a quantity before and after
  */
 public record ShardChange(ShardId shard, ShardOperation change, PlacementRule rule, String reason, String gain) {
 

@@ -8,7 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one operation changes in a shard, without its progress.
+ * The change that one operation makes to a shard, without its progress.
  *
  * @param kind what it does
  * @param source the server that loses its replica, null if the kind has none

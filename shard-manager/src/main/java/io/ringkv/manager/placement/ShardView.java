@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param voters servers that vote in it now, each once, in any order
  * @param leader the one of them that leads, as observed; null if none is known to
  * @param dataBytes size of one replica's data
- * @param operation what is under way in it, null if nothing is; the planner reckons as if it had succeeded, and proposes
- *     nothing else for the shard meanwhile
- * @param isOnHold nothing is to be proposed for it for now: an operation on it has failed lately
+ * @param operation what is in progress in it, null if nothing is; the planner plans as if it had succeeded, and
+ *     proposes nothing else for the shard meanwhile
+ * @param isOnHold nothing is to be proposed for it for now: an operation on it has failed recently
  * @param faults what is wrong with single replicas of it
  */
 public record ShardView(
@@ -46,19 +46,19 @@ public record ShardView(
         }
     }
 
-    /** Whether an operation is under way. */
+    /** Whether an operation is in progress. */
     public boolean isBusy() {
         return operation != null;
     }
 
-    /** The voters when the operation under way, if there is one, has succeeded. */
+    /** The voters when the operation in progress, if there is one, has succeeded. */
     public List<ServerId> expectedVoters() {
         return operation == null ? voters : operation.votersAfter(voters);
     }
 
     /**
-     * The shard when this operation has succeeded: with its voters, and with its target as leader if it transfers
-     * leadership. A leader that loses its replica is followed by nobody known.
+     * The shard after this operation has succeeded: with its new voters, and with the target as leader if it transfers
+     * leadership. If the leader loses its replica, the new leader is unknown.
      */
     public ShardView after(ShardOperation done) {
         List<ServerId> after = done.votersAfter(voters);
@@ -66,7 +66,7 @@ public record ShardView(
         return withVoters(after, leaderAfter != null && after.contains(leaderAfter) ? leaderAfter : null);
     }
 
-    /** The same shard with these voters and this leader, and nothing under way. */
+    /** The same shard with these voters and this leader, and nothing in progress. */
     ShardView withVoters(List<ServerId> newVoters, @Nullable ServerId newLeader) {
         return new ShardView(shard, newVoters, newLeader, dataBytes, null, isOnHold, faults.among(newVoters));
     }
@@ -76,7 +76,7 @@ public record ShardView(
         return new ShardView(shard, voters, newLeader, dataBytes, operation, isOnHold, faults);
     }
 
-    /** A shard in which nothing is under way. */
+    /** A shard in which nothing is in progress. */
     public static ShardView quiet(ShardId shard, List<ServerId> voters, @Nullable ServerId leader, long dataBytes) {
         return new ShardView(shard, voters, leader, dataBytes, null, false, ReplicaFaults.NONE);
     }
@@ -91,7 +91,7 @@ public record ShardView(
         return new ShardView(shard, voters, leader, dataBytes, operation, isOnHold, newFaults);
     }
 
-    /** The same shard with this operation under way. */
+    /** The same shard with this operation in progress. */
     public ShardView withOperation(@Nullable ShardOperation newOperation) {
         return new ShardView(shard, voters, leader, dataBytes, newOperation, isOnHold, faults);
     }

@@ -1,8 +1,8 @@
 package io.ringkv.manager.placement;
 
 /**
- * How many shards two servers share. A row is counted when it is first asked for and kept up to date from then on, because
- * only few servers are ever asked for.
+ * Counts how many shards each pair of servers shares. A row is computed on first use and then kept up to date, because
+ * only a few servers are ever queried.
  *
  * <p>Used by one thread.
  */

@@ -1,6 +1,6 @@
 package io.ringkv.manager.placement;
 
-/** Who shall lead a shard when its leader has to go: of the voters that may lead the one that leads the fewest shards. */
+/** Chooses a shard's next leader: the eligible voter that leads the fewest shards. */
 public final class Successors {
 
     private Successors() {}
@@ -23,7 +23,7 @@ public final class Successors {
         return best == Layout.NONE ? readOnly : best;
     }
 
-    /** Whether another voter than this one may lead and takes growth. */
+    /** Whether another voter may lead and is not read-only. */
     public static boolean hasWritable(Layout layout, int shard, int leader) {
         for (int voter : layout.voters(shard)) {
             if (voter != leader && mayLead(layout, shard, voter)) {
@@ -35,7 +35,7 @@ public final class Successors {
 
     /** Whether the server may be given shards to lead, so that leaders are spread more evenly. */
     public static boolean mayLead(Layout layout, int server) {
-        return layout.standing(server) == ServerEligibility.SERVING
+        return layout.eligibility(server) == ServerEligibility.SERVING
                 && !layout.server(server).isReadOnly();
     }
 
@@ -44,9 +44,9 @@ public final class Successors {
         return mayLead(layout, server) && isFit(layout, shard, server);
     }
 
-    /** Whether it can lead at all: better a leader that takes no growth than none. */
+    /** Whether it can lead at all: a read-only leader is better than none. */
     private static boolean canLead(Layout layout, int shard, int server) {
-        return layout.standing(server) == ServerEligibility.SERVING && isFit(layout, shard, server);
+        return layout.eligibility(server) == ServerEligibility.SERVING && isFit(layout, shard, server);
     }
 
     private static boolean isFit(Layout layout, int shard, int server) {

@@ -1,6 +1,9 @@
 package io.ringkv.manager.placement;
 
-/** How many replicas of one shard each zone may hold, so that the loss of a zone costs a shard as little as possible. */
+/**
+ * Computes how many replicas of one shard each zone may hold, so that the loss of a zone costs a shard as few as
+ * possible.
+ */
 public final class ZoneLimits {
 
     private ZoneLimits() {}

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Servers by number, and the zone of each by number; both numbers count from 0. */
+/** Maps server indexes to zone indexes; both count from 0. */
 public final class Zones {
 
     private final int[] zoneOfServer;

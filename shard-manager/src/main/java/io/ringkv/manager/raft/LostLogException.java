@@ -2,7 +2,10 @@ package io.ringkv.manager.raft;
 
 import java.io.IOException;
 
-/** The manager's log on this disk cannot be gone on from: entries are missing that others count on. No retry helps. */
+/**
+ * Signals that the manager's local log is unusable because entries that other members rely on are missing. Retrying
+ * does not help.
+ */
 final class LostLogException extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -44,10 +44,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This process' member of the manager group: Ratis on one side, the {@link ClusterLog} on the other.
+ * Implements {@link ClusterLog} with this process's Ratis member of the manager group.
  *
- * <p>Threading: what {@link ClusterLog} offers, from any thread. Opening and closing wait, and belong to whoever starts and
- * ends the process.
+ * <p>Threading: any thread may call the methods of {@link ClusterLog}. Opening and closing block, and are for the
+ * thread that starts and stops the process.
  */
 public final class ManagerRaft implements ClusterLog, AutoCloseable {
 
@@ -63,8 +63,8 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     private static final Set<String> ENDED = Set.of("CLOSING", "CLOSED", "EXCEPTION", "ABSENT");
 
     /**
-     * The state is small, and after a power cut all managers start at the same time as the servers: what they replay then is paid
-     * for by everybody.
+     * Snapshots are frequent because the state is small, and because after a power failure the whole cluster waits
+     * while the managers replay their logs.
      */
     private static final SnapshotSchedule SNAPSHOTS = new SnapshotSchedule(1_000, 1L << 20, 3_600_000);
 
@@ -129,9 +129,12 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         return node.port();
     }
 
-    /** Whether this process has a log of the group, with its term and vote. Those of a voter are made anew if need be. */
+    /**
+     * Whether this process has a log of the group, with its term and vote. A voter's term and vote are restored if they
+     * were lost.
+     */
     public boolean hasLog(GroupId wanted) {
-        return disk("looked at", () -> {
+        return disk("inspected", () -> {
             GroupDirectory log = GroupDirectory.of(storage, wanted);
             LostTermAndVote.restoreIfLost(log, node.id());
             return log.holdsTermAndVote();
@@ -139,15 +142,15 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     }
 
     /**
-     * Makes the log of a group that begins with these members, complete or not at all, so that it can be opened like any other.
-     * The caller answers for it that this process has never been a member before: a member that forgot its votes could help to
-     * elect a second leader.
+     * Atomically creates the log of a group with these initial members, so that it can be opened like any other. The
+     * caller must ensure that this process has never been a member: a member that lost its votes could help to elect a
+     * second leader.
      */
     public void makeLog(GroupId wanted, List<ManagerRecord> managers) {
         List<RaftMember> members = managers.stream()
                 .map(manager -> new RaftMember(manager.id().value(), manager.raftAddress()))
                 .toList();
-        boolean unused = disk("made", () -> {
+        boolean unused = disk("created", () -> {
             DurableFiles.deleteTree(node.directoryOf(wanted));
             GroupDirectory.of(storage, wanted).makeFirst(members);
             return true;
@@ -161,7 +164,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
      * @param termFloor at most the term of the group's present leader: above it that leader could never add this manager
      */
     public void makeJoiningLog(GroupId wanted, long termFloor) {
-        boolean unused = disk("made", () -> {
+        boolean unused = disk("created", () -> {
             DurableFiles.deleteTree(node.directoryOf(wanted));
             GroupDirectory.of(storage, wanted).makeJoining(termFloor, node.id());
             return true;
@@ -169,10 +172,11 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     }
 
     /**
-     * To be called before the group is opened, if the host stopped in disorder: a vote of this member may have vanished.
+     * Must be called before the group is opened if the host shut down uncleanly, because a vote of this member may have
+     * been lost.
      *
-     * @throws RingKvException if more than that has vanished. It shows only before the term is raised: in a later term a leader
-     *     may have removed what was acknowledged
+     * @throws RingKvException if more than that has vanished. It shows only before the term is raised: in a later term
+     *     a leader may have removed what was acknowledged
      */
     public void forgetVotes(GroupId wanted) {
         boolean unused = disk("changed", () -> {
@@ -230,7 +234,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
             opening.get(OPEN_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new RingKvException(ErrorCode.SHUTTING_DOWN, "Interrupted while the manager's log was opened", e);
+            throw new RingKvException(ErrorCode.SHUTTING_DOWN, "Interrupted while opening the manager's log", e);
         } catch (ExecutionException | TimeoutException e) {
             Throwable cause = e.getCause() == null ? e : e.getCause();
             throw unreadable("The manager's log " + wanted + " could not be opened", cause);
@@ -243,7 +247,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
                 return RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                         .sentence(sentence)
                         .reason(String.valueOf(lost.getMessage()))
-                        .advice("Let this manager be replaced: start one with an empty directory and --join")
+                        .advice("Replace this manager: start a new one with an empty data directory and --join")
                         .cause(failure)
                         .build();
             }
@@ -263,7 +267,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
             return Leadership.NONE;
         }
         DivisionState now = division.state();
-        // A member whose state has failed still leads for Ratis, with a state that has stood still since.
+        // Ratis still considers a member with a failed state machine the leader, although its state is stale.
         boolean isSound = division.machine().failure() == null;
         boolean leads = isSound && now.running() && now.leader() && now.ready() && now.settled();
         return new Leadership(leads, now.term(), now.leaderHint() == 0 ? null : new ManagerId(now.leaderHint()));
@@ -278,14 +282,14 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         RaftDivision division = division();
         if (division == null) {
             return CompletableFuture.failedFuture(
-                    new ProposalFailedException(true, "the manager group is not open here"));
+                    new ProposalFailedException(true, "the manager group is not open in this process"));
         }
         return division.propose(entry).thenApply(Applied.class::cast).exceptionally(failure -> {
             Throwable cause = failure instanceof CompletionException wrapped && wrapped.getCause() != null
                     ? wrapped.getCause()
                     : failure;
-            boolean isCertain = cause instanceof ProposalException refused && refused.notAppended();
-            throw new ProposalFailedException(isCertain, String.valueOf(cause.getMessage()));
+            boolean notAppended = cause instanceof ProposalException refused && refused.notAppended();
+            throw new ProposalFailedException(notAppended, String.valueOf(cause.getMessage()));
         });
     }
 
@@ -312,7 +316,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         }
         division.machine().tickSnapshots();
         if (division.machine().failure() != null) {
-            // Each time: one that is only being let in cannot be kept from elections yet.
+            // Repeated on every call, because elections cannot be disabled yet on a member that is still being added.
             CompletableFuture<Void> unused = division.neverStandAgain();
             CompletableFuture<Void> ignored = division.state().leader()
                     ? division.stepDown(STEP_DOWN_MILLIS)
@@ -320,11 +324,11 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         }
         String lifeCycle = division.state().lifeCycle();
         endedLooks = ENDED.contains(lifeCycle) ? endedLooks + 1 : 0;
-        // Raft also closes the group of one that is no member any more; it learns that from the others in the meantime.
+        // Raft also closes the group of one that is no longer a member; it learns that from the others in the meantime.
         if (!node.isRunning() || endedLooks > ENDED_LOOKS) {
             listener.failed(new RingKvException(
                     ErrorCode.INTERNAL,
-                    "Raft has closed the manager's group by itself; its life cycle is " + lifeCycle));
+                    "Ratis closed the manager's Raft group unexpectedly; its life cycle state is " + lifeCycle));
         }
     }
 
@@ -339,13 +343,13 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         return open == null ? null : node.division(open);
     }
 
-    /** Closes the log in good order, and makes all names in its directory durable. */
+    /** Closes the log cleanly, and fsyncs its directory. */
     @Override
     public void close() {
         node.close();
         GroupId closed = group;
         if (closed != null) {
-            boolean unused = disk("forced", () -> {
+            boolean unused = disk("synced to disk", () -> {
                 GroupDirectory.of(storage, closed).force();
                 return true;
             });
@@ -370,7 +374,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         public void failed(boolean isUnreadable, String reason) {
             listener.failed(new RingKvException(
                     isUnreadable ? ErrorCode.LOG_ENTRY_UNKNOWN : ErrorCode.INTERNAL,
-                    "This manager can no longer follow its log: it " + reason));
+                    "This manager can no longer apply its log: it " + reason));
         }
 
         @Override

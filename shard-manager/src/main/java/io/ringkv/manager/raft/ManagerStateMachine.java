@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * The cluster state under the manager's log. The state is small and lives in memory; on disk there are only snapshots. A
- * snapshot is written at once, on the applying thread: milliseconds, and rare.
+ * The Ratis state machine that applies the manager's log to the cluster state. The state is small and kept in memory;
+ * only snapshots are on disk. Snapshots are rare and take milliseconds, so the applying thread writes them directly.
  */
 final class ManagerStateMachine extends LogStateMachine {
 
@@ -44,7 +44,7 @@ final class ManagerStateMachine extends LogStateMachine {
         /**
          * This member can no longer follow the log.
          *
-         * @param isUnreadable because an entry is damaged or not known to this software
+         * @param isUnreadable because an entry is damaged or not known to this version
          */
         void failed(boolean isUnreadable, String reason);
 
@@ -112,7 +112,7 @@ final class ManagerStateMachine extends LogStateMachine {
     @Override
     protected Object applyEntry(LogPosition position, byte[] entry) {
         Applied applied = ClusterMachine.apply(state, decode(entry), position.term(), position.index());
-        // What happened before the start is no news.
+        // Replayed entries are logged at debug level only.
         Level level = position.index() > replayedEnd ? Level.INFO : Level.DEBUG;
         for (RecordedEvent event : applied.events()) {
             LOG.atLevel(level)
@@ -187,7 +187,7 @@ final class ManagerStateMachine extends LogStateMachine {
 
     @Override
     protected void onForgotten(String how) {
-        observer.failed(false, "has lost a part of it: " + how);
+        observer.failed(false, "has lost part of the log: " + how);
     }
 
     @Override

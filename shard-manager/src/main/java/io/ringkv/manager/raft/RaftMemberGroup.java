@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The manager group over Ratis. */
+/** Implements {@link MemberGroup} with Ratis. */
 final class RaftMemberGroup implements MemberGroup {
 
     private static final long TRANSFER_MILLIS = 3_000;
@@ -36,7 +36,7 @@ final class RaftMemberGroup implements MemberGroup {
     }
 
     @Override
-    public @Nullable GroupObservation sighting() {
+    public @Nullable GroupObservation observation() {
         RaftDivision open = division.get();
         if (open == null) {
             return null;
@@ -111,7 +111,8 @@ final class RaftMemberGroup implements MemberGroup {
     private CompletionStage<Void> with(Function<RaftDivision, CompletableFuture<Void>> request) {
         RaftDivision open = division.get();
         if (open == null) {
-            return CompletableFuture.failedFuture(new IllegalStateException("the manager group is not open here"));
+            return CompletableFuture.failedFuture(
+                    new IllegalStateException("the manager group is not open in this process"));
         }
         try {
             return request.apply(open);

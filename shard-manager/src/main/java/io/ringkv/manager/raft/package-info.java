@@ -1,4 +1,4 @@
-/** The manager's Raft group: its state machine, and the group as the log of the rest of the manager. */
+/** The manager's Raft group: its state machine, and the adapters through which the rest of the manager uses it. */
 @NullMarked
 package io.ringkv.manager.raft;
 

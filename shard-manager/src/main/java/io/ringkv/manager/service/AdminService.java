@@ -22,7 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Door of operators: what this manager cannot answer, because it does not lead, the leader is asked. Any thread. */
+/**
+ * The gRPC service for operators' changes and queries. Forwards them to the leader if this manager does not lead.
+ * Thread-safe.
+ */
 public final class AdminService extends AdminGrpc.AdminImplBase {
 
     private static final long LEADER_TIMEOUT_MILLIS = 2_000;
@@ -33,9 +36,9 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
     private final ChannelCache channels;
 
     /**
-     * A door to these controls.
+     * Creates the service.
      *
-     * @param worker finds out answers that may take long
+     * @param worker computes answers that may be slow
      * @param channels to other managers
      */
     public AdminService(ManagerControl control, MemberControl members, Executor worker, ChannelCache channels) {
@@ -87,7 +90,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         ManagerRecord leader = control.leader();
         if (leader == null) {
             return CompletableFuture.failedFuture(
-                    new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "The shard manager has no leader now"));
+                    new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "The shard manager currently has no leader"));
         }
         return question.apply(AdminGrpc.newStub(channels.to(HostPort.parse(leader.clientAddress())))
                 .withDeadlineAfter(LEADER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS));

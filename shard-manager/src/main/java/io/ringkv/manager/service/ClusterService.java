@@ -20,7 +20,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** Door of clients: the shard map, and the state of the cluster as the leader sees it. Safe for use by any thread. */
+/** The gRPC service for clients: serves the shard map, and the cluster status as the leader sees it. Thread-safe. */
 public final class ClusterService extends ClusterServiceBase {
 
     private static final long STATUS_TIMEOUT_MILLIS = 2_000;
@@ -30,10 +30,10 @@ public final class ClusterService extends ClusterServiceBase {
     private final ChannelCache channels;
 
     /**
-     * A door to these controls.
+     * Creates the service.
      *
-     * @param identity who answers here, now
-     * @param timer for signs of life
+     * @param identity supplies this process's identity
+     * @param timer schedules keep-alive messages
      * @param channels to other managers
      */
     public ClusterService(

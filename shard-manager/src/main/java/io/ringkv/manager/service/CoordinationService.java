@@ -15,14 +15,14 @@ import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.support.Unary;
 
-/** Door of KV servers and of other managers. Safe for use by any thread. */
+/** The gRPC service for registrations and heartbeats of servers and other managers. Thread-safe. */
 public final class CoordinationService extends CoordinationGrpc.CoordinationImplBase {
 
     private final ManagerControl control;
     private final MemberControl members;
     private final JoinPreparation preparation;
 
-    /** A door to these. */
+    /** Creates the service. */
     public CoordinationService(ManagerControl control, MemberControl members, JoinPreparation preparation) {
         this.control = control;
         this.members = members;

@@ -9,12 +9,12 @@ import io.ringkv.rpc.ManagerJoinReply;
 import io.ringkv.rpc.ManagerJoinRequest;
 import io.ringkv.rpc.support.Unary;
 
-/** Door of operators and of other managers. Safe for use by any thread. */
+/** The gRPC service for bootstrap requests from operators and other managers. Thread-safe. */
 public final class ManagerService extends ManagerGrpc.ManagerImplBase {
 
     private final Bootstrap bootstrap;
 
-    /** A door to this desk. */
+    /** Creates the service. */
     public ManagerService(Bootstrap bootstrap) {
         this.bootstrap = bootstrap;
     }

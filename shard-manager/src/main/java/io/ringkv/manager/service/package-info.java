@@ -1,4 +1,4 @@
-/** The manager's gRPC services. They check, pass on, and answer; they decide nothing. */
+/** The manager's gRPC services. They validate and forward requests, and make no decisions. */
 @NullMarked
 package io.ringkv.manager.service;
 

@@ -5,7 +5,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What became of an entry.
+ * The result of applying a log entry.
  *
  * @param state the state after it
  * @param events what happened, none if nothing did

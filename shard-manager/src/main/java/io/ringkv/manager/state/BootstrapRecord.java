@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * How the cluster came into being. Minted once, by the member that coordinates the bootstrap, and then the same on all
- * members.
+ * The ids, initial managers and settings with which the cluster was created. Generated once by the member that
+ * coordinates the bootstrap, and identical on all members.
  *
  * @param cluster identity of the cluster
  * @param managerGroup Raft group of the shard manager
@@ -29,7 +29,7 @@ public record BootstrapRecord(
                 .toList();
         checkNumber(managers.size());
         if (managers.stream().map(ManagerRecord::id).distinct().count() != managers.size()) {
-            throw new IllegalArgumentException("managers: one is named twice");
+            throw new IllegalArgumentException("managers: one is listed twice");
         }
     }
 

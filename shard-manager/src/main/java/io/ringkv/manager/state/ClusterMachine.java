@@ -6,11 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The state machine of the shard manager: one pure function.
+ * The state machine of the shard manager, as one pure function.
  *
- * <p>What makes a leader's decision linearizable without any lease or barrier: it names the Raft term in which it was made,
- * and is void unless its entry was appended in that very term. So it was made by the leader of that term, and nobody else
- * committed anything between its decision and its entry but that same leader, whose commands check the state they expect.
+ * <p>A leader's decision is linearizable without a lease or barrier because it names the Raft term in which it was
+ * made, and has no effect unless its entry was appended in that same term. It was therefore made by the leader of that
+ * term, and only that leader can have committed entries between the decision and its entry. That leader's commands
+ * check the state that they expect.
  */
 public final class ClusterMachine {
 
@@ -26,7 +27,7 @@ public final class ClusterMachine {
         if (logged.decidedInTerm() > 0 && logged.decidedInTerm() != term) {
             Refusal stale = Refusal.of(
                     ErrorCode.STALE_INSTRUCTION,
-                    "The decision was made in term " + logged.decidedInTerm() + " and logged in term " + term);
+                    "The decision was made in term " + logged.decidedInTerm() + " but appended in term " + term);
             return new Applied(state, List.of(), stale);
         }
         Decision decision = logged.command().decide(state);
@@ -36,8 +37,8 @@ public final class ClusterMachine {
         if (logged.expectedRingEpoch() > 0 && logged.expectedRingEpoch() != state.ringEpoch()) {
             Refusal gone = Refusal.of(
                     ErrorCode.PLAN_STALE,
-                    "The plan was made for ring epoch " + logged.expectedRingEpoch() + ", and it is "
-                            + state.ringEpoch() + " now");
+                    "The plan was made for ring epoch " + logged.expectedRingEpoch() + ", but the current epoch is "
+                            + state.ringEpoch());
             return new Applied(state, List.of(), gone);
         }
         return fold(

@@ -3,10 +3,11 @@ package io.ringkv.manager.state;
 import io.ringkv.common.limit.Limits;
 
 /**
- * What is fixed when a cluster is created.
+ * The settings given when a cluster is created.
  *
- * @param expectedServers first placement waits for so many servers
- * @param shards number of shards at first placement; every shard costs log entries, so few are faster on few cores
+ * @param expectedServers the initial placement waits for so many servers
+ * @param shards number of shards at the initial placement; every shard costs log entries, so few are faster on few
+ *     cores
  * @param replicationFactor voters per shard; even numbers are allowed and gain nothing
  */
 public record ClusterSettings(int expectedServers, int shards, int replicationFactor) {
@@ -14,7 +15,7 @@ public record ClusterSettings(int expectedServers, int shards, int replicationFa
     /** Most servers a cluster may have, those that were removed not counted. */
     public static final int MAX_SERVERS = 4_096;
 
-    /** Most shards a cluster may begin with: first placement is one log entry, and must fit into it. */
+    /** Most shards a cluster may begin with: the initial placement is one log entry, and must fit into it. */
     public static final int MAX_FIRST_SHARDS = 20_000;
 
     private static final int SHARDS_PER_SERVER = 2;

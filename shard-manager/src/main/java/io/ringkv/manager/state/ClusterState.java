@@ -22,12 +22,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything the shard manager has agreed on. Immutable; changed only by {@link ClusterMachine}.
+ * The replicated state of the shard manager. Immutable; changed only by {@link ClusterMachine}.
  *
  * @param level meaning of the log entries from here on; a member that does not know it must stop
- * @param founding how the cluster came into being, null before it exists
+ * @param bootstrapRecord how the cluster was created, null before it exists
  * @param ringEpoch number of the published shard map; grows by one with each entry that changes what is published
- * @param shards all shards, empty before first placement
+ * @param shards all shards, empty before the initial placement
  * @param servers all servers ever registered
  * @param replicationFactor voters each shard is to have; 0 before the cluster exists
  * @param operations what is being changed
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ClusterState(
         int level,
-        @Nullable BootstrapRecord founding,
+        @Nullable BootstrapRecord bootstrapRecord,
         long ringEpoch,
         SortedMap<ShardId, ManagedShard> shards,
         SortedMap<ServerId, RegisteredServer> servers,
@@ -45,10 +45,10 @@ public record ClusterState(
         ManagerRoster managers,
         History history) {
 
-    /** The highest level this software can apply. */
+    /** The highest level this version can apply. */
     public static final int HIGHEST_LEVEL = 1;
 
-    /** The highest level at which this software lets a new shard start. */
+    /** The highest level at which this version lets a new shard start. */
     public static final int HIGHEST_SHARD_LEVEL = 1;
 
     /** State of a log without entries. */
@@ -63,7 +63,7 @@ public record ClusterState(
             ManagerRoster.NONE,
             History.EMPTY);
 
-    /** @throws IllegalArgumentException if the level is not known to this software or a number is negative */
+    /** @throws IllegalArgumentException if the level is not known to this version or a number is negative */
     public ClusterState {
         if (level < 1 || level > HIGHEST_LEVEL || ringEpoch < 0 || replicationFactor < 0) {
             throw new IllegalArgumentException("cluster state: level " + level + ", ring epoch " + ringEpoch
@@ -79,24 +79,24 @@ public record ClusterState(
 
     /** Whether the cluster has been created. */
     public boolean exists() {
-        return founding != null;
+        return bootstrapRecord != null;
     }
 
-    /** Whether first placement has been made. */
+    /** Whether the initial placement has been made. */
     public boolean isPlaced() {
         return !shards.isEmpty();
     }
 
     /**
-     * What the cluster was founded with.
+     * The record with which the cluster was created.
      *
      * @throws IllegalStateException before the cluster exists
      */
-    public BootstrapRecord requireFounding() {
-        if (founding == null) {
+    public BootstrapRecord requireBootstrapRecord() {
+        if (bootstrapRecord == null) {
             throw new IllegalStateException("the cluster does not exist yet");
         }
-        return founding;
+        return bootstrapRecord;
     }
 
     /**
@@ -105,9 +105,9 @@ public record ClusterState(
      * @throws IllegalStateException before the cluster exists
      */
     public ShardMap shardMap() {
-        BootstrapRecord founded = requireFounding();
+        BootstrapRecord initial = requireBootstrapRecord();
         return new ShardMap(
-                founded.cluster(),
+                initial.cluster(),
                 ringEpoch,
                 replicationFactor,
                 shards.values().stream().map(ManagedShard::record).toList(),
@@ -122,7 +122,7 @@ public record ClusterState(
     }
 
     /**
-     * A server that is in the books, whatever its state.
+     * A registered server, whatever its state.
      *
      * @throws IllegalStateException if it is not
      */
@@ -150,8 +150,9 @@ public record ClusterState(
     }
 
     /**
-     * Shards that have the server for a voter or may have it by now, as it is being added, in the order of their numbers. What
-     * is published follows what has happened, so this is what counts before a server may go for ever.
+     * Shards in which the server is a voter, or may have become one through a running operation, in shard order. The
+     * published voters lag behind the real ones, so this is what must be checked before a server is removed
+     * permanently.
      */
     public List<ManagedShard> shardsThatMayNeed(ServerId server) {
         Map<ShardId, Operation> running = operations.byShard();
@@ -164,7 +165,8 @@ public record ClusterState(
     }
 
     /**
-     * Whether a shard has a majority without this server for certain, whatever the change under way has made of its voters.
+     * Whether a shard has a majority without this server for certain, whatever the change in progress has made of its
+     * voters.
      *
      * @param counts which of the other voters are there and of use
      */
@@ -179,7 +181,10 @@ public record ClusterState(
                 });
     }
 
-    /** Servers that may be voters of the shard, by what is published and what the change under way may have made of it. */
+    /**
+     * Servers that may be voters of the shard, by what is published and what the change in progress may have made of
+     * it.
+     */
     public Set<ServerId> possibleVoters(ManagedShard shard) {
         Set<ServerId> all = new TreeSet<>();
         possibleVoterSets(shard).forEach(all::addAll);
@@ -193,9 +198,9 @@ public record ClusterState(
     /** Servers that may hold a replica of the shard's present incarnation: its possible voters, and those that are to delete one. */
     public Set<ServerId> possibleHolders(ManagedShard shard) {
         Set<ServerId> all = possibleVoters(shard);
-        operations.cleanings().stream()
-                .filter(cleaning -> cleaning.group().equals(shard.record().group()))
-                .forEach(cleaning -> all.add(cleaning.server()));
+        operations.deletions().stream()
+                .filter(deletion -> deletion.group().equals(shard.record().group()))
+                .forEach(deletion -> all.add(deletion.server()));
         return all;
     }
 
@@ -204,17 +209,17 @@ public record ClusterState(
         return operation == null ? List.of(new TreeSet<>(published)) : operation.possibleVoters(published);
     }
 
-    /** What operations on a shard go by; null if there is no such shard. */
-    public @Nullable CommittedShardState booksOf(ShardId shard) {
+    /** The state that an operation on this shard needs; null if there is no such shard. */
+    public @Nullable CommittedShardState committedStateOf(ShardId shard) {
         ManagedShard known = shards.get(shard);
         if (known == null) {
             return null;
         }
-        Set<ServerId> cleaning = operations.cleanings().stream()
-                .filter(wish -> wish.shard().equals(shard))
+        Set<ServerId> pendingDeletions = operations.deletions().stream()
+                .filter(deletion -> deletion.shard().equals(shard))
                 .map(PendingDeletion::server)
                 .collect(Collectors.toUnmodifiableSet());
-        return new CommittedShardState(known.record().voters(), known.reservedEpoch(), cleaning);
+        return new CommittedShardState(known.record().voters(), known.reservedEpoch(), pendingDeletions);
     }
 
     /** Whether a server that is not removed, other than this one, has the label. */
@@ -225,16 +230,16 @@ public record ClusterState(
                 .anyMatch(record -> record.label().equals(label) && !record.id().equals(except));
     }
 
-    public ClusterState withFounding(BootstrapRecord newFounding) {
+    public ClusterState withBootstrapRecord(BootstrapRecord newBootstrapRecord) {
         return new ClusterState(
                 level,
-                newFounding,
+                newBootstrapRecord,
                 ringEpoch,
                 shards,
                 servers,
-                newFounding.settings().replicationFactor(),
+                newBootstrapRecord.settings().replicationFactor(),
                 operations,
-                ManagerRoster.founded(newFounding.managers()),
+                ManagerRoster.initial(newBootstrapRecord.managers()),
                 history);
     }
 
@@ -242,19 +247,27 @@ public record ClusterState(
         SortedMap<ServerId, RegisteredServer> changed = new TreeMap<>(servers);
         changed.put(server.record().id(), server);
         return new ClusterState(
-                level, founding, ringEpoch, shards, changed, replicationFactor, operations, managers, history);
+                level, bootstrapRecord, ringEpoch, shards, changed, replicationFactor, operations, managers, history);
     }
 
     public ClusterState withShards(Iterable<ManagedShard> newer) {
         SortedMap<ShardId, ManagedShard> changed = new TreeMap<>(shards);
         newer.forEach(shard -> changed.put(shard.record().id(), shard));
         return new ClusterState(
-                level, founding, ringEpoch, changed, servers, replicationFactor, operations, managers, history);
+                level, bootstrapRecord, ringEpoch, changed, servers, replicationFactor, operations, managers, history);
     }
 
     public ClusterState withReplicationFactor(int newReplicationFactor) {
         return new ClusterState(
-                level, founding, ringEpoch, shards, servers, newReplicationFactor, operations, managers, history);
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                servers,
+                newReplicationFactor,
+                operations,
+                managers,
+                history);
     }
 
     /**
@@ -277,16 +290,24 @@ public record ClusterState(
 
     public ClusterState withOperations(Operations newer) {
         return new ClusterState(
-                level, founding, ringEpoch, shards, servers, replicationFactor, newer, managers, history);
+                level, bootstrapRecord, ringEpoch, shards, servers, replicationFactor, newer, managers, history);
     }
 
     public ClusterState withManagers(ManagerRoster newer) {
         return new ClusterState(
-                level, founding, ringEpoch, shards, servers, replicationFactor, operations, newer, history);
+                level, bootstrapRecord, ringEpoch, shards, servers, replicationFactor, operations, newer, history);
     }
 
     ClusterState withHistory(long newRingEpoch, History newHistory) {
         return new ClusterState(
-                level, founding, newRingEpoch, shards, servers, replicationFactor, operations, managers, newHistory);
+                level,
+                bootstrapRecord,
+                newRingEpoch,
+                shards,
+                servers,
+                replicationFactor,
+                operations,
+                managers,
+                newHistory);
     }
 }

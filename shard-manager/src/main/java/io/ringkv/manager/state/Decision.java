@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command comes to: events, none of them if all is already as wanted, or a refusal.
+ * The result of evaluating a command: its events (none if the state is already as requested), or a refusal.
  *
  * @param events what happens, in order
  * @param refusal why nothing happens, or null

@@ -5,9 +5,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The youngest events, oldest first, and the state they began with: so each ring epoch since then can be looked at.
+ * The most recent events, oldest first, and the state before them, from which each ring epoch since then can be
+ * reconstructed.
  *
- * @param total number of events ever, which is the number of the youngest
+ * @param total number of events ever, which is the number of the latest
  * @param events at most {@link #KEPT}
  * @param base the state before the oldest of these events, without a history of its own; null while none is forgotten
  */
@@ -32,7 +33,7 @@ public record History(
         }
     }
 
-    /** Time of day of the youngest event, 0 if there is none. */
+    /** Time of day of the latest event, 0 if there is none. */
     public long lastWallMillis() {
         return events.isEmpty() ? 0 : events.get(events.size() - 1).wallMillis();
     }

@@ -8,9 +8,9 @@ import java.util.Objects;
  * An entry of the manager's log.
  *
  * @param level level of the state by which it was made
- * @param wallMillis time of day at the proposer, for people
+ * @param wallMillis time of day at the proposer, informational only
  * @param proposer who proposed it
- * @param decidedInTerm Raft term in which the leader decided; 0 for a command that holds whoever leads
+ * @param decidedInTerm Raft term in which the leader decided; 0 for a command that is valid under any leader
  * @param expectedRingEpoch ring epoch for which it was planned: at another one it changes nothing; 0 for any
  * @param command what is to be done
  */

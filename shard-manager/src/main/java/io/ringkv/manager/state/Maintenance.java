@@ -1,9 +1,9 @@
 package io.ringkv.manager.state;
 
 /**
- * A server is worked on: it gives its leaders away, and what it lacks meanwhile is not repaired elsewhere. Ends by command,
- * or when its time is over as the leader of the manager counts it. What was counted is logged now and then, and a new leader
- * goes on from there.
+ * Marks a server as in maintenance: it gives up its leaderships, and its replicas are not replaced while it is away. It
+ * ends by command, or when the leading manager finds that its time has expired. The remaining time is logged
+ * periodically, so that a new leader continues from there.
  *
  * @param number tells this mark from an earlier one of the same server: the number of events before it was made
  * @param millis how long it lasts at most, from when this was logged

@@ -10,9 +10,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A shard in the manager's books.
+ * A shard in the manager's replicated state.
  *
- * @param record what everybody may know of it; never with a leader hint, because who leads is observed and not logged
+ * @param record its published record; never has a leader hint, because leadership is observed and not logged
  * @param lineage ancestry of its data, kept through moves and splits; random, like a group id
  * @param level log level at which its present incarnation starts
  * @param settled its first leader is where it should be, or good enough: the manager stopped moving it
@@ -63,7 +63,7 @@ public record ManagedShard(
         return record.replicas().get(0).server();
     }
 
-    /** Whether the replicas are still those of the first placement, so that they may be created as empty groups. */
+    /** Whether the replicas are still those of the initial placement, so that they may be created as empty groups. */
     public boolean isAsFirstPlaced() {
         return record.replicaEpoch() == FIRST_EPOCH;
     }

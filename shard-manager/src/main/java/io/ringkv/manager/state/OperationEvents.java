@@ -16,16 +16,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** What commands about running operations have in common. */
+/** Shared logic of the commands that change a running operation. */
 public final class OperationEvents {
 
     private OperationEvents() {}
 
-    /** What an operation can be changed by: itself, and the books of its shard. */
+    /** Computes a transition from the operation and the committed state of its shard. */
     public interface Change {
         /** Null if nothing changes. */
         @Nullable
-        Transition of(Operation operation, CommittedShardState books);
+        Transition of(Operation operation, CommittedShardState committed);
     }
 
     /**
@@ -49,10 +49,11 @@ public final class OperationEvents {
         if (changes != null && operation.changes() != changes) {
             return Decision.refuse(
                     ErrorCode.CONDITION_FAILED,
-                    "Operation " + number + " has gone on: change " + operation.changes() + ", not " + changes);
+                    "Operation " + number + " has changed in the meantime: it is at change " + operation.changes()
+                            + ", not " + changes);
         }
-        CommittedShardState books = state.booksOf(operation.order().shard());
-        Transition transition = books == null ? null : change.of(operation, books);
+        CommittedShardState committed = state.committedStateOf(operation.order().shard());
+        Transition transition = committed == null ? null : change.of(operation, committed);
         return transition == null
                 ? Decision.refuse(ErrorCode.CONDITION_FAILED, "Operation " + number + " " + unchanged)
                 : new Decision(events(state, operation, transition, facts), null);

@@ -7,7 +7,7 @@ import java.util.Objects;
  * An event with its place in history.
  *
  * @param number 1, 2, 3, … without gaps
- * @param wallMillis time of day, for people; never less than that of the event before
+ * @param wallMillis time of day, informational only; never less than that of the event before
  * @param ringEpoch ring epoch after the entry that caused it
  * @param term Raft term of that entry
  * @param index Raft index of that entry

@@ -5,7 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import java.util.Objects;
 
 /**
- * Why a command had no effect. An ordinary answer, the same on every member.
+ * The reason why a command had no effect. It is a normal result, and is not stored in the state.
  *
  * @param code what kind of refusal it is
  * @param sentence what is refused, naming limit and value

@@ -6,13 +6,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server in the manager's books.
+ * A server in the manager's replicated state.
  *
- * @param record what everybody may know of it; its state is never SUSPECT, which is observed and not logged
+ * @param record its published record; the state is never SUSPECT, which is observed and not logged
  * @param version version of its software when it last registered
  * @param levelHighest highest log level its software can apply
- * @param draining it shall be emptied; also holds while it is DOWN or JOINING, when the state cannot say so
- * @param maintenance it is worked on, null if it is not
+ * @param draining it is being drained; also set while it is DOWN or JOINING, when the state cannot show that
+ * @param maintenance its maintenance, null if there is none
  */
 public record RegisteredServer(
         ServerRecord record,
@@ -21,12 +21,15 @@ public record RegisteredServer(
         boolean draining,
         @Nullable Maintenance maintenance) {
 
-    /** @throws IllegalArgumentException if the state is SUSPECT or contradicts the wish to drain, or the level below 1 */
+    /**
+     * @throws IllegalArgumentException if the state is SUSPECT or contradicts the draining flag, or the level is below
+     *     1
+     */
     public RegisteredServer {
         Objects.requireNonNull(record, "record");
         Objects.requireNonNull(version, "version");
         if (record.state() == ServerState.SUSPECT) {
-            throw new IllegalArgumentException("state: SUSPECT (expected: a state that is logged)");
+            throw new IllegalArgumentException("state: SUSPECT (expected: a state that is stored in the log)");
         }
         if (record.state() == (draining ? ServerState.ACTIVE : ServerState.DRAINING)) {
             throw new IllegalArgumentException("state: " + record.state() + " with draining = " + draining);
@@ -36,12 +39,12 @@ public record RegisteredServer(
         }
     }
 
-    /** A server that nobody wants to drain or works on. */
+    /** A server that is neither draining nor in maintenance. */
     public static RegisteredServer of(ServerRecord record, String version, int levelHighest) {
         return new RegisteredServer(record, version, levelHighest, false, null);
     }
 
-    /** Whether new replicas may be put on it: heard as far as is logged, and to stay. */
+    /** Whether it may receive new replicas according to its logged state. */
     public boolean isUsable() {
         return record.state() == ServerState.ACTIVE;
     }
@@ -51,7 +54,7 @@ public record RegisteredServer(
         return record.state() != ServerState.REMOVED;
     }
 
-    /** Its state while it is heard. */
+    /** The state that it has while it sends heartbeats. */
     public ServerState stateWhenHeard() {
         return draining ? ServerState.DRAINING : ServerState.ACTIVE;
     }
@@ -61,7 +64,7 @@ public record RegisteredServer(
         return new RegisteredServer(record.withState(state), version, levelHighest, draining, maintenance);
     }
 
-    /** The same server, to be emptied or to be kept. */
+    /** The same server, draining or not. */
     public RegisteredServer withDraining(boolean newDraining) {
         boolean isHeard = record.state() == ServerState.ACTIVE || record.state() == ServerState.DRAINING;
         ServerState heard = newDraining ? ServerState.DRAINING : ServerState.ACTIVE;
@@ -69,7 +72,7 @@ public record RegisteredServer(
                 record.withState(isHeard ? heard : record.state()), version, levelHighest, newDraining, maintenance);
     }
 
-    /** The same server, worked on or no longer. */
+    /** The same server, in or out of maintenance. */
     public RegisteredServer withMaintenance(@Nullable Maintenance newMaintenance) {
         return new RegisteredServer(record, version, levelHighest, draining, newMaintenance);
     }

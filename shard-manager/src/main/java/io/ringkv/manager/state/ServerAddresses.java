@@ -3,10 +3,10 @@ package io.ringkv.manager.state;
 import io.ringkv.common.shardmap.ServerRecord;
 
 /**
- * Where a server is reached, each {@code host:port} as advertised.
+ * The advertised addresses of a server, each as {@code host:port}.
  *
- * @param client door of clients
- * @param peer door of other RingKV processes
+ * @param client the port for clients
+ * @param peer the port for other RingKV processes
  * @param raft where Ratis listens
  * @param http where HTTP is served; empty if it is not
  */
@@ -32,10 +32,10 @@ public record ServerAddresses(String client, String peer, String raft, String ht
     }
 
     /**
-     * Whether the doors whose addresses are fixed for the life of a server are the same: Raft compares members by id alone
-     * and would go on at the old address. HTTP may move.
+     * Whether the client, peer and Raft addresses are unchanged. They must never change, because Ratis compares members
+     * by id alone and would keep using the old address. The HTTP address may change.
      */
-    public boolean isSameDoorsAs(ServerRecord record) {
+    public boolean hasSameFixedAddressesAs(ServerRecord record) {
         return client.equals(record.clientAddress())
                 && peer.equals(record.peerAddress())
                 && raft.equals(record.raftAddress());

@@ -29,18 +29,21 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster is created by all its founders, or not at all, however its bootstrap is interrupted. */
+/** A cluster is created by all its initial members or not at all, however its bootstrap is interrupted. */
 class BootstrapIT {
 
     @TempDir
     Path directory;
 
-    /** The fear: two lists that share a manager each have a majority that creates a cluster, and each takes in servers. */
+    /**
+     * Guards against: two lists that share a manager each have a majority that creates a cluster, and each takes in
+     * servers.
+     */
     @Test
-    void createsNoClusterWhileAFounderHasNotPromisedItselfToIt() {
+    void createsNoClusterUntilEveryInitialMemberHasJoined() {
         try (ManagerGroup managers = new ManagerGroup(directory, 3)) {
-            BootstrapRecord wide = founding(managers, 1, List.of(0, 1, 2));
-            BootstrapRecord narrow = founding(managers, 2, List.of(2));
+            BootstrapRecord wide = bootstrapRecord(managers, 1, List.of(0, 1, 2));
+            BootstrapRecord narrow = bootstrapRecord(managers, 2, List.of(2));
             join(managers, 0, wide, false);
             join(managers, 1, wide, false);
             awaitLeaderOfFirstTwo(managers);
@@ -60,23 +63,23 @@ class BootstrapIT {
         }
     }
 
-    /** The fear: the majority that was reached makes the cluster, and whoever repeats the bootstrap is told that all is well. */
+    /** Guards against: the reachable majority creates the cluster, and a repeated bootstrap reports success. */
     @Test
-    void aRepetitionTakesInTheFounderThatWasNotReached() {
+    void aRetryAddsTheInitialMemberThatWasUnreachable() {
         try (ManagerGroup managers = new ManagerGroup(directory, 3)) {
             List<Integer> byPort = IntStream.range(0, 3)
                     .boxed()
                     .sorted(Comparator.comparing(index ->
                             HostPort.parse(managers.addresses().get(index)).port()))
                     .toList();
-            BootstrapRecord founding = founding(managers, 1, byPort);
-            join(managers, byPort.get(0), founding, false);
-            join(managers, byPort.get(1), founding, false);
+            BootstrapRecord bootstrapRecord = bootstrapRecord(managers, 1, byPort);
+            join(managers, byPort.get(0), bootstrapRecord, false);
+            join(managers, byPort.get(1), bootstrapRecord, false);
             int unused = managers.awaitLeader();
 
             BootstrapReply reply = managers.bootstrap(byPort.get(2), 3, 6);
 
-            assertThat(reply.getClusterId()).isEqualTo(IdMessages.toBytes(founding.cluster()));
+            assertThat(reply.getClusterId()).isEqualTo(IdMessages.toBytes(bootstrapRecord.cluster()));
             Await.until("the third has the state", () -> exists(managers, byPort.get(2)));
         }
     }
@@ -97,9 +100,9 @@ class BootstrapIT {
                 () -> managers.process(0).isLeader() || managers.process(1).isLeader());
     }
 
-    private static BootstrapRecord founding(ManagerGroup managers, int number, List<Integer> founders) {
+    private static BootstrapRecord bootstrapRecord(ManagerGroup managers, int number, List<Integer> initialMembers) {
         List<ManagerRecord> records = new ArrayList<>();
-        for (int index : founders) {
+        for (int index : initialMembers) {
             ManagerRecord self = managers.process(index).self();
             records.add(new ManagerRecord(
                     self.id(), "m" + (index + 1), self.clientAddress(), self.peerAddress(), self.raftAddress()));
@@ -112,13 +115,13 @@ class BootstrapIT {
     }
 
     /** What a coordinating manager sends; it may end at any point between two of these. */
-    private static void join(ManagerGroup managers, int index, BootstrapRecord founding, boolean complete) {
+    private static void join(ManagerGroup managers, int index, BootstrapRecord bootstrapRecord, boolean complete) {
         ManagerJoinRequest.Builder request = ManagerJoinRequest.newBuilder()
-                .setClusterId(IdMessages.toBytes(founding.cluster()))
-                .setGroupId(IdMessages.toBytes(founding.managerGroup()))
-                .setSettings(StateMessages.toMessage(founding.settings()))
+                .setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
+                .setGroupId(IdMessages.toBytes(bootstrapRecord.managerGroup()))
+                .setSettings(StateMessages.toMessage(bootstrapRecord.settings()))
                 .setComplete(complete);
-        founding.managers().forEach(manager -> request.addManagers(ShardMapMessages.toMessage(manager)));
+        bootstrapRecord.managers().forEach(manager -> request.addManagers(ShardMapMessages.toMessage(manager)));
         ManagerJoinReply unused = ManagerGrpc.newBlockingStub(managers.channels()
                         .to(HostPort.parse(managers.addresses().get(index))))
                 .withDeadlineAfter(20, TimeUnit.SECONDS)

@@ -87,7 +87,7 @@ final class FakeServer {
                 .build());
     }
 
-    /** One heartbeat to whoever led last; obeys what it is told. */
+    /** Sends one heartbeat to the last known leader, and follows the instructions in the reply. */
     HeartbeatReply heartbeat() {
         sequence++;
         HeartbeatReply reply = stub().heartbeat(HeartbeatRequest.newBuilder()

@@ -282,7 +282,7 @@ class ManagerClusterIT {
             managers.kill(2);
             assertThatThrownBy(() -> managers.bootstrap(0, 3, 6)).isInstanceOf(StatusRuntimeException.class);
             managers.start(2);
-            // Whoever coordinates has stored the ids before it told anybody.
+            // The coordinator stored the ids before it notified any other member.
             BootstrapReply reply = managers.bootstrap(0, 3, 6);
             int coordinator = managers.awaitLeader();
             managers.kill(coordinator);

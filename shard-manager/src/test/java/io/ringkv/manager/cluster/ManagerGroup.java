@@ -30,13 +30,13 @@ final class ManagerGroup implements AutoCloseable {
 
     private static final LivenessLimits LIVENESS = new LivenessLimits(100, 800, 3_000);
 
-    /** Nobody else takes a port while its manager is stopped. */
+    /** Keeps other processes from taking a port while its manager is stopped. */
     private static final AtomicInteger NEXT_PORT = new AtomicInteger(Integer.getInteger("test.first-port", 20_000));
 
     private static final int PORTS = 3;
 
     private final Path directory;
-    private final int founders;
+    private final int initialMembers;
     private final EventLoops loops = EventLoops.start(1, "test-loop");
     private final ChannelCache channels = new ChannelCache(loops, 32);
     private final List<@Nullable ManagerProcess> processes = new ArrayList<>();
@@ -45,7 +45,7 @@ final class ManagerGroup implements AutoCloseable {
 
     ManagerGroup(Path directory, int managers) {
         this.directory = directory;
-        this.founders = managers;
+        this.initialMembers = managers;
         for (int i = 0; i < managers; i++) {
             processes.add(null);
             clientAddresses.add("");
@@ -69,7 +69,7 @@ final class ManagerGroup implements AutoCloseable {
                 .withLiveness(LIVENESS)
                 .withMembers(RosterLimits.USUAL.withReplaceAfterMillis(1_500).withChangeMillis(15_000))
                 .withElectionTimeoutMillis(300, 600);
-        return index < founders ? config : config.withJoin(joinAddresses());
+        return index < initialMembers ? config : config.withJoin(joinAddresses());
     }
 
     Path directory(int index) {
@@ -77,7 +77,7 @@ final class ManagerGroup implements AutoCloseable {
     }
 
     private List<HostPort> joinAddresses() {
-        return clientAddresses.subList(0, founders).stream()
+        return clientAddresses.subList(0, initialMembers).stream()
                 .map(HostPort::parse)
                 .toList();
     }

@@ -36,7 +36,7 @@ class ManagerMembersIT {
     @TempDir
     Path directory;
 
-    /** The promise: the role of the manager passes on as long as anybody is left to take it. */
+    /** The manager group stays available as long as a standby is left to replace a failed member. */
     @Test
     void passesTheRoleOnAsLongAsAnybodyIsLeft() throws Exception {
         try (ManagerGroup managers = new ManagerGroup(directory, 3)) {
@@ -84,7 +84,10 @@ class ManagerMembersIT {
         }
     }
 
-    /** Started with its old directory: the members it knew may all be dead, but somebody at the given addresses is not. */
+    /**
+     * Restarted with its old directory: the members that it knew may all be dead, but a process at the given addresses
+     * is not.
+     */
     private static void comesBackAsAStandbyUnderANewId(ManagerGroup managers, int index) throws Exception {
         managers.startAgainToStandBy(index);
         ManagerId before = id(managers, index);
@@ -210,7 +213,7 @@ class ManagerMembersIT {
                 .build();
     }
 
-    /** Asks anybody: whoever does not lead passes it on. */
+    /** Asks any manager; one that does not lead forwards the request. */
     private static ChangeReply change(ManagerGroup managers, ChangeRequest request) {
         int unused = managers.awaitLeader();
         return managers.admin(running(managers).iterator().next()).change(request);
@@ -264,15 +267,15 @@ class ManagerMembersIT {
                         == number);
     }
 
-    private interface Wish {
+    private interface ProposedChange {
         boolean isFulfilled(ManagerRoster roster);
     }
 
-    private static void awaitMembers(ManagerGroup managers, String what, Wish wish) {
+    private static void awaitMembers(ManagerGroup managers, String what, ProposedChange proposed) {
         Await.until(
                 what,
                 () -> managers.leader() >= 0
-                        && wish.isFulfilled(
+                        && proposed.isFulfilled(
                                 managers.process(managers.leader()).state().managers()));
     }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class ClusterControllerTest extends LeadingManager {
     @Test
     void marksAServerActiveAtItsFirstHeartbeat() {
-        lead(Clusters.founding(3, 4, 3));
+        lead(Clusters.bootstrapRecord(3, 4, 3));
         register(1);
         tick(1);
         assertThat(log.state().stateOf(id(1))).isEqualTo(ServerState.JOINING);
@@ -38,23 +38,23 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void placesOnceWhenEnoughServersAreHeardAndNotBefore() {
-        lead(Clusters.founding(3, 4, 3));
+        lead(Clusters.bootstrapRecord(3, 4, 3));
         join(1, 2);
         tick(3);
         assertThat(log.state().isPlaced()).isFalse();
-        assertThat(duties.notices()).singleElement().asString().contains("2 of 3");
+        assertThat(controller.notices()).singleElement().asString().contains("2 of 3");
 
         join(3);
         beatAll(10);
 
         assertThat(commands(PlaceShards.class)).hasSize(1);
         assertThat(log.state().isPlaced()).isTrue();
-        assertThat(duties.notices()).isEmpty();
+        assertThat(controller.notices()).isEmpty();
     }
 
     @Test
     void doesNotCountAServerThatFellSilentOrIsAboutToStop() {
-        lead(Clusters.founding(3, 4, 3));
+        lead(Clusters.bootstrapRecord(3, 4, 3));
         join(1, 2);
         tick(7);
         server(2).beat();
@@ -72,7 +72,7 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void neverPlacesWhenAServerHoldsDataAlready() {
-        lead(Clusters.founding(2, 4, 2));
+        lead(Clusters.bootstrapRecord(2, 4, 2));
         join(1);
         register(2);
         server(2).replicas.put(9, ReplicaReport.newBuilder().setShard(9).build());
@@ -80,18 +80,18 @@ class ClusterControllerTest extends LeadingManager {
         beatAll(5);
 
         assertThat(log.state().isPlaced()).isFalse();
-        assertThat(duties.notices()).singleElement().asString().contains("holds 1 replicas");
+        assertThat(controller.notices()).singleElement().asString().contains("holds 1 replicas");
     }
 
     @Test
     void waitsWhileTwoServersClaimOneAddress() {
-        lead(Clusters.founding(2, 4, 2));
+        lead(Clusters.bootstrapRecord(2, 4, 2));
         join(1);
         ServerAddresses same = Clusters.addresses(1);
         propose(new RegisterServer(id(2), "", same, "", "1", 1));
         server(2).beat();
         assertThat(log.state().isPlaced()).isFalse();
-        assertThat(duties.notices()).singleElement().asString().contains("both at");
+        assertThat(controller.notices()).singleElement().asString().contains("both report the address");
 
         join(3);
         for (int i = 0; i < 8; i++) {
@@ -107,7 +107,7 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void repeatsCreationsUntilTheyAreReportedAFewAtATime() {
-        lead(Clusters.founding(3, 6, 3));
+        lead(Clusters.bootstrapRecord(3, 6, 3));
         join(1, 2, 3);
 
         List<Instruction> first = server(1).beatWithoutObeying();
@@ -124,7 +124,7 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void movesLeadershipToWherePlacementWantsItAndThenLeavesItAlone() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         beatAll(3);
         ManagedShard shard = shard(1);
@@ -151,7 +151,7 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void givesUpMovingALeaderAfterSomeTries() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         beatAll(3);
         int other = number(shard(1).firstLeader()) % 3 + 1;
@@ -172,7 +172,7 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void declaresDownAndActiveAgain() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         for (int i = 0; i < 20; i++) {
             server(2).beat();
@@ -189,7 +189,7 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void proposesAgainWhatWasLost() {
-        lead(Clusters.founding(1, 1, 1));
+        lead(Clusters.bootstrapRecord(1, 1, 1));
         register(1);
         log.loseProposals(true);
         server(1).beat();
@@ -203,51 +203,54 @@ class ClusterControllerTest extends LeadingManager {
 
     @Test
     void actsNotWhileAServerHasSeenANewerRing() {
-        lead(Clusters.founding(1, 1, 1));
+        lead(Clusters.bootstrapRecord(1, 1, 1));
         register(1);
         server(1).ringEpochSeen = 100;
 
         assertThat(server(1).beat()).isEmpty();
         tick(30);
 
-        assertThat(duties.isActing()).isFalse();
+        assertThat(controller.isActing()).isFalse();
         assertThat(log.state().stateOf(id(1))).isEqualTo(ServerState.JOINING);
-        assertThat(duties.notices().get(0)).contains("ring epoch 100");
+        assertThat(controller.notices().get(0)).contains("ring epoch 100");
     }
 
     @Test
     void ignoresLateHeartbeatsAndNoticesTwins() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         register(1);
         HeartbeatRequest first = server(1).heartbeat(10, 1);
 
-        assertThat(duties.heartbeat(id(1), first)).isEqualTo(HeartbeatCache.Reception.NEWEST);
-        assertThat(duties.heartbeat(id(1), first)).isEqualTo(HeartbeatCache.Reception.LATE);
-        assertThat(duties.heartbeat(id(1), server(1).heartbeat(11, 1))).isEqualTo(HeartbeatCache.Reception.NEWEST);
-        assertThat(duties.heartbeat(id(1), server(1).heartbeat(1, 2)))
+        assertThat(controller.heartbeat(id(1), first)).isEqualTo(HeartbeatCache.Reception.NEWEST);
+        assertThat(controller.heartbeat(id(1), first)).isEqualTo(HeartbeatCache.Reception.LATE);
+        assertThat(controller.heartbeat(id(1), server(1).heartbeat(11, 1))).isEqualTo(HeartbeatCache.Reception.NEWEST);
+        assertThat(controller.heartbeat(id(1), server(1).heartbeat(1, 2)))
                 .as("restarted")
                 .isEqualTo(HeartbeatCache.Reception.NEWEST);
-        assertThat(duties.heartbeat(id(1), server(1).heartbeat(12, 1))).isEqualTo(HeartbeatCache.Reception.TWIN);
+        assertThat(controller.heartbeat(id(1), server(1).heartbeat(12, 1))).isEqualTo(HeartbeatCache.Reception.TWIN);
     }
 
     @Test
     void startsANewTermWithNothingButTheLog() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         beatAll(3);
 
         leadAgain(9);
 
-        assertThat(duties.fleet().latest(id(1))).isNull();
+        assertThat(controller.heartbeats().latest(id(1))).isNull();
         tick(19);
         assertThat(log.state().stateOf(id(1))).isEqualTo(ServerState.ACTIVE);
         assertThat(server(1).beat()).as("nothing is created twice").isEmpty();
     }
 
-    /** The log holds one entry for it; all that follows is found out anew by whoever leads, until the server shows it. */
+    /**
+     * The log holds one entry for it; each leader derives the remaining steps again until the server reports the
+     * result.
+     */
     @Test
-    void goesOnWithARecoveryWhoeverLeads() {
-        lead(Clusters.founding(3, 1, 3));
+    void continuesARecoveryUnderAnyLeader() {
+        lead(Clusters.bootstrapRecord(3, 1, 3));
         join(1, 2, 3);
         beatAll(3);
         GroupId former = shard(1).record().group();
@@ -257,18 +260,21 @@ class ClusterControllerTest extends LeadingManager {
                 .toCompletableFuture()
                 .join();
         assertThat(accepted.refusal()).isNull();
-        duties.stateChanged(log.state());
+        controller.stateChanged(log.state());
 
         List<Instruction> told = server(3).beatWithoutObeying();
         assertThat(told).singleElement().matches(Instruction::hasRecover);
-        assertThat(duties.notices())
+        assertThat(controller.notices())
                 .singleElement()
                 .asString()
-                .startsWith("Shard 1 is being recovered with loss")
-                .endsWith("of its former one.");
+                .startsWith("Shard 1 is being recovered with data loss")
+                .endsWith("from its old one.");
 
         leadAgain(9);
-        assertThat(duties.notices()).singleElement().asString().endsWith("and that server is silent.");
+        assertThat(controller.notices())
+                .singleElement()
+                .asString()
+                .endsWith("but that server is not sending heartbeats.");
         assertThat(server(3).beatWithoutObeying()).isEqualTo(told);
         assertThat(server(1).beatWithoutObeying()).noneMatch(Instruction::hasRecover);
 
@@ -278,6 +284,6 @@ class ClusterControllerTest extends LeadingManager {
                 .isEqualTo(told);
         server(3).recovers(told.get(0), LedgerState.LEDGER_STATE_MEMBER);
         assertThat(server(3).beatWithoutObeying()).noneMatch(Instruction::hasRecover);
-        assertThat(duties.notices()).noneMatch(notice -> notice.contains("is being recovered"));
+        assertThat(controller.notices()).noneMatch(notice -> notice.contains("is being recovered"));
     }
 }

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Seeded worlds around the leader's duties: servers that join, die, return, whose heartbeats get lost, repeated and delayed;
- * managers that fail over and do not always know it. Invariants after every entry and every instruction; when the faults
- * stop, everything settles and then stays still.
+ * Seeded simulations of the {@link ClusterController}: servers join, die and return, their heartbeats are lost,
+ * duplicated and delayed, and managers fail over without always noticing. Invariants are checked after every entry and
+ * every instruction. When the faults stop, the cluster must converge and then stay unchanged.
  */
 class ControlSimulationTest {
 
@@ -44,7 +44,7 @@ class ControlSimulationTest {
         private final String context;
         private final Random random;
         private final SimulatedGroup group;
-        private final BootstrapRecord founding;
+        private final BootstrapRecord bootstrapRecord;
         private final List<Server> servers = new ArrayList<>();
 
         /** For every shard the one Raft group in which it was ever created. */
@@ -54,9 +54,9 @@ class ControlSimulationTest {
             this.context = "seed " + seed;
             this.random = new Random(seed);
             int expected = 3 + random.nextInt(4);
-            this.founding = Clusters.founding(expected, 1 + random.nextInt(12), 3);
+            this.bootstrapRecord = Clusters.bootstrapRecord(expected, 1 + random.nextInt(12), 3);
             this.group = new SimulatedGroup(context, random);
-            group.request(new CreateCluster(founding));
+            group.request(new CreateCluster(bootstrapRecord));
             for (int number = 1; number <= expected + random.nextInt(2); number++) {
                 servers.add(new Server(number));
             }
@@ -188,7 +188,7 @@ class ControlSimulationTest {
                         .setTerm(terms.getOrDefault(shard, 0L))));
                 HeartbeatRequest heartbeat = request.build();
                 if (troubled && previous != null && random.nextInt(10) == 0 && previous.getBootId() == bootId) {
-                    // An older one arrives late; whatever comes of it is not heard.
+                    // An older heartbeat arrives late; its reply is dropped.
                     var unused = group.heartbeat(id(), previous, true);
                 }
                 previous = heartbeat;

@@ -45,7 +45,7 @@ final class EventQueue {
         planned++;
     }
 
-    /** Happens again and again, for ever. */
+    /** Repeats the action indefinitely. */
     void every(long firstMillis, long periodMillis, Runnable action) {
         in(firstMillis, () -> {
             action.run();

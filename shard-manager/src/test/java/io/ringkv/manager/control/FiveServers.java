@@ -39,23 +39,23 @@ public abstract class FiveServers {
 
     @SuppressWarnings("NullAway.Init")
     public // set by lead()
-    ClusterController duties;
+    ClusterController controller;
 
     private final Map<String, Long> silent = new TreeMap<>();
     private long sequence;
 
     /** Registers the servers under a manager that leads. */
-    public final void lead(BootstrapRecord founding, boolean placed) {
+    public final void lead(BootstrapRecord bootstrapRecord, boolean placed) {
         log.leadIn(TERM, SELF);
-        propose(new CreateCluster(founding), 0);
+        propose(new CreateCluster(bootstrapRecord), 0);
         for (int number = 1; number <= SERVERS; number++) {
             propose(Clusters.register(number), 0);
             propose(new MarkServer(Clusters.server(number), ServerState.JOINING, ServerState.ACTIVE), TERM);
         }
         if (placed) {
-            propose(Clusters.place(founding.settings()), TERM);
+            propose(Clusters.place(bootstrapRecord.settings()), TERM);
         }
-        duties = new ClusterController(
+        controller = new ClusterController(
                 TERM,
                 ControlSettings.of(new LivenessLimits(TICK, 3_000, 10_000)),
                 log.state(),
@@ -75,13 +75,13 @@ public abstract class FiveServers {
     }
 
     public final ServerSuspicion suspicion(int number) {
-        return duties.suspicions().report().getServersList().stream()
+        return controller.suspicions().report().getServersList().stream()
                 .filter(server -> server.getServer().equals("s" + number))
                 .findFirst()
                 .orElseThrow();
     }
 
-    /** Time goes on; whoever can reports to the manager. */
+    /** Advances time; every server that can sends heartbeats. */
     public final void pass(int ticks) {
         for (int i = 0; i < ticks; i++) {
             sequence++;
@@ -92,11 +92,11 @@ public abstract class FiveServers {
                             .setBootId(1)
                             .setSequence(sequence);
                     report(number, heartbeat);
-                    HeartbeatCache.Reception unused = duties.heartbeat(Clusters.server(number), heartbeat.build());
+                    HeartbeatCache.Reception unused = controller.heartbeat(Clusters.server(number), heartbeat.build());
                 }
             }
-            duties.tick(TICK);
-            duties.stateChanged(log.state());
+            controller.tick(TICK);
+            controller.stateChanged(log.state());
         }
     }
 

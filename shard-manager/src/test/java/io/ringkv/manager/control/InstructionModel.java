@@ -42,7 +42,7 @@ final class InstructionModel {
         }
     }
 
-    /** First placement. */
+    /** Initial placement. */
     private void create(ServerModel server, long epoch) {
         if (shard.replica(server.number) == null) {
             ReplicaModel replica = new ReplicaModel(server, shard, LedgerState.LEDGER_STATE_MEMBER, epoch);
@@ -85,7 +85,7 @@ final class InstructionModel {
             shard.replicas()
                     .put(server.number, new ReplicaModel(server, shard, LedgerState.LEDGER_STATE_REMOVED, epoch));
         } else if (isCleaned(server, known, instruction)) {
-            shard.checkNobodyNeeds(server.number, instruction);
+            shard.checkNotNeeded(server.number, instruction);
             known.state = LedgerState.LEDGER_STATE_REMOVED;
             known.ledgerEpoch = epoch;
             known.forget();

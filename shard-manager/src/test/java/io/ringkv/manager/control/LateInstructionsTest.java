@@ -27,15 +27,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Bad luck that chance seldom brings about, told step by step: real duties of the manager and real rules of servers in a
- * {@link SimulatedCluster}. Each tale ends well by the rules; with one of them left out, the world's invariants show the harm.
+ * Scripts rare interleavings that random simulation seldom produces, with the real manager controller and the real
+ * server rules in a {@link SimulatedCluster}. Each scenario is safe with all rules, and violates an invariant if one
+ * rule is disabled.
  */
 class LateInstructionsTest {
 
     private static final ShardId SHARD = new ShardId(1);
-    private static final long PATIENCE_MILLIS = 120_000;
+    private static final long TIMEOUT_MILLIS = 120_000;
 
-    /** What happens, the rule that it takes, and what the world shows without it. */
+    /** A scenario, the rule that it needs, and the violation that appears without that rule. */
     private enum Tale {
         /** An addition was undone, and then the instruction arrives. */
         ADDITION_AFTER_THE_UNDO(Sabotage.NO_FENCE, "behind the manager's back") {
@@ -111,7 +112,7 @@ class LateInstructionsTest {
                 former.server.isCutFromManagers = false;
             }
         },
-        /** A replica was deleted and is made anew, and then the instruction to delete it arrives once more. */
+        /** A replica was deleted and is rebuilt, and then the instruction to delete it arrives once more. */
         DELETION_OF_THE_FORMER_REPLICA(Sabotage.CLEAN_IGNORES_EPOCH, "that is being caught up") {
             @Override
             void happen(Stage stage) {
@@ -150,11 +151,11 @@ class LateInstructionsTest {
         };
 
         private final Sabotage without;
-        private final String harm;
+        private final String violation;
 
-        Tale(Sabotage without, String harm) {
+        Tale(Sabotage without, String violation) {
             this.without = without;
-            this.harm = harm;
+            this.violation = violation;
         }
 
         abstract void happen(Stage stage);
@@ -172,10 +173,10 @@ class LateInstructionsTest {
 
     @ParameterizedTest
     @EnumSource(Tale.class)
-    void doesHarmWithoutTheRule(Tale tale) {
+    void violatesAnInvariantWithoutTheRule(Tale tale) {
         Stage stage = new Stage(tale.without);
 
-        assertThatThrownBy(() -> tale.happen(stage)).hasMessageContaining(tale.harm);
+        assertThatThrownBy(() -> tale.happen(stage)).hasMessageContaining(tale.violation);
     }
 
     @Test
@@ -285,7 +286,7 @@ class LateInstructionsTest {
         }
 
         void await(BooleanSupplier condition) {
-            long until = cluster.queue.now() + PATIENCE_MILLIS;
+            long until = cluster.queue.now() + TIMEOUT_MILLIS;
             while (!condition.getAsBoolean()) {
                 assertThat(cluster.queue.now())
                         .as("%s: waits no longer: %s", cluster.network.context(), cluster.describe())

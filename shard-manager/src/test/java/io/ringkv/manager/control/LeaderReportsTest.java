@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class LeaderReportsTest extends LeadingManager {
     @Test
     void reportsWhatServersSay() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         beatAll(3);
         server(1).leads(1, 5);
@@ -41,7 +41,7 @@ class LeaderReportsTest extends LeadingManager {
 
     @Test
     void countsAReplicaAsHealthyOnlyOnceItHasCaughtUp() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         beatAll(3);
         server(1).leads(1, 5);
@@ -64,7 +64,7 @@ class LeaderReportsTest extends LeadingManager {
 
     @Test
     void countsLeadersOnceAndReplicasThatAreThere() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1, 2, 3);
         beatAll(3);
         server(1).leads(1, 5);
@@ -88,7 +88,7 @@ class LeaderReportsTest extends LeadingManager {
 
     @Test
     void reportsReplicasThatDifferUntilTheyAgree() {
-        lead(Clusters.founding(3, 1, 3));
+        lead(Clusters.bootstrapRecord(3, 1, 3));
         join(1, 2, 3);
         beatAll(3);
         server(1).has(1, "a");
@@ -106,7 +106,7 @@ class LeaderReportsTest extends LeadingManager {
 
     @Test
     void reportsLittleWithoutLeading() {
-        lead(Clusters.founding(3, 3, 3));
+        lead(Clusters.bootstrapRecord(3, 3, 3));
         join(1);
 
         ClusterStatus status =

@@ -43,23 +43,23 @@ abstract class LeadingManager {
     long groups;
 
     @SuppressWarnings("NullAway.Init") // set by lead()
-    ClusterController duties;
+    ClusterController controller;
 
-    // ---- The world around.
+    // ---- Fixture.
 
     ClusterStatus status() {
-        return new StatusReport(log.state(), log.leadership(), SELF, log.silentMillis(), duties).make();
+        return new StatusReport(log.state(), log.leadership(), SELF, log.silentMillis(), controller).make();
     }
 
-    void lead(BootstrapRecord founding) {
+    void lead(BootstrapRecord bootstrapRecord) {
         log.leadIn(3, SELF);
-        var unused = log.propose(new LoggedCommand(1, 1, SELF, 0, new CreateCluster(founding)));
+        var unused = log.propose(new LoggedCommand(1, 1, SELF, 0, new CreateCluster(bootstrapRecord)));
         leadAgain(4);
     }
 
     void leadAgain(long term) {
         log.leadIn(term, SELF);
-        duties = new ClusterController(
+        controller = new ClusterController(
                 term,
                 settings,
                 log.state(),
@@ -71,7 +71,7 @@ abstract class LeadingManager {
 
     void propose(ClusterCommand command) {
         var unused = log.propose(new LoggedCommand(1, 1, SELF, 0, command));
-        duties.stateChanged(log.state());
+        controller.stateChanged(log.state());
     }
 
     void register(int number) {
@@ -87,8 +87,8 @@ abstract class LeadingManager {
 
     void tick(int times) {
         for (int i = 0; i < times; i++) {
-            duties.tick(TICK);
-            duties.stateChanged(log.state());
+            controller.tick(TICK);
+            controller.stateChanged(log.state());
         }
     }
 
@@ -153,9 +153,9 @@ abstract class LeadingManager {
 
         List<Instruction> beatWithoutObeying() {
             sequence++;
-            HeartbeatCache.Reception unused = duties.heartbeat(id(number), heartbeat(sequence, 1));
-            duties.stateChanged(log.state());
-            return duties.instructionsFor(id(number));
+            HeartbeatCache.Reception unused = controller.heartbeat(id(number), heartbeat(sequence, 1));
+            controller.stateChanged(log.state());
+            return controller.instructionsFor(id(number));
         }
 
         List<Instruction> beat() {

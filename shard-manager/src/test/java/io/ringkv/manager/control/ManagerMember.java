@@ -24,17 +24,17 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** One manager: the real duties of a leader and the real desks, over its own copy of the group's log. */
+/** One simulated manager: the real controller and request handlers, over its own copy of the group's log. */
 final class ManagerMember implements ClusterLog {
 
     private final ManagerId id;
     private final ManagersModel group;
-    private final HeartbeatHandler serverDesk;
-    private final AdminHandler adminDesk;
+    private final HeartbeatHandler heartbeatHandler;
+    private final AdminHandler adminHandler;
 
     private ClusterState state = ClusterState.EMPTY;
     private int applied;
-    private @Nullable ClusterController duties;
+    private @Nullable ClusterController controller;
     private long deposedMillis;
     private long tickedMillis;
     private boolean isUp = true;
@@ -46,9 +46,9 @@ final class ManagerMember implements ClusterLog {
     ManagerMember(ManagerId id, ManagersModel group) {
         this.id = id;
         this.group = group;
-        this.serverDesk =
+        this.heartbeatHandler =
                 new HeartbeatHandler(this, (command, term) -> propose(new LoggedCommand(1, 1, id, term, command)));
-        this.adminDesk = new AdminHandler(
+        this.adminHandler = new AdminHandler(
                 this, (command, term, epoch) -> propose(new LoggedCommand(1, 1, id, term, epoch, command)));
     }
 
@@ -57,8 +57,8 @@ final class ManagerMember implements ClusterLog {
     }
 
     @Nullable
-    ClusterController duties() {
-        return duties;
+    ClusterController controller() {
+        return controller;
     }
 
     int applied() {
@@ -72,7 +72,7 @@ final class ManagerMember implements ClusterLog {
     void crash() {
         isUp = false;
         isPaused = false;
-        duties = null;
+        controller = null;
     }
 
     void pause() {
@@ -101,7 +101,7 @@ final class ManagerMember implements ClusterLog {
         tickedMillis = now();
         silentMillis.clear();
         deposedMillis = 0;
-        duties = new ClusterController(
+        controller = new ClusterController(
                 term,
                 group.settings(),
                 state,
@@ -116,7 +116,7 @@ final class ManagerMember implements ClusterLog {
             return;
         }
         catchUp();
-        ClusterController leading = duties;
+        ClusterController leading = controller;
         if (leading == null) {
             tickedMillis = now();
             return;
@@ -124,7 +124,7 @@ final class ManagerMember implements ClusterLog {
         if (!group.isLeader(this)) {
             deposedMillis = deposedMillis == 0 ? now() + random(10_000) : deposedMillis;
             if (now() >= deposedMillis) {
-                duties = null;
+                controller = null;
                 return;
             }
         }
@@ -164,8 +164,8 @@ final class ManagerMember implements ClusterLog {
             state = ClusterMachine.apply(state, entry.command(), entry.term(), applied)
                     .state();
         }
-        if (isNews && duties != null) {
-            duties.stateChanged(state);
+        if (isNews && controller != null) {
+            controller.stateChanged(state);
         }
     }
 
@@ -186,8 +186,8 @@ final class ManagerMember implements ClusterLog {
                 .setVersion("1.0")
                 .setLevelHighest(1)
                 .build();
-        CompletionStage<?> unused = serverDesk
-                .register(request, duties, group.recordOfLeader())
+        CompletionStage<?> unused = heartbeatHandler
+                .register(request, controller, group.recordOfLeader())
                 .thenAccept(reply -> {
                     if (reply.hasLeader()) {
                         redirect.accept(group.memberOf(reply.getLeader()));
@@ -201,11 +201,11 @@ final class ManagerMember implements ClusterLog {
         if (!isAwake()) {
             return;
         }
-        ClusterController leading = duties;
+        ClusterController leading = controller;
         ServerId server = IdMessages.serverId(heartbeat.getServerId());
-        HeartbeatRequest before = leading == null ? null : leading.fleet().latest(server);
-        HeartbeatReply reply = serverDesk.heartbeat(heartbeat, leading, group.recordOfLeader());
-        HeartbeatRequest latest = leading == null ? null : leading.fleet().latest(server);
+        HeartbeatRequest before = leading == null ? null : leading.heartbeats().latest(server);
+        HeartbeatReply reply = heartbeatHandler.heartbeat(heartbeat, leading, group.recordOfLeader());
+        HeartbeatRequest latest = leading == null ? null : leading.heartbeats().latest(server);
         // A copy that comes late is no sign of life.
         if (isLast(heartbeat, latest) && !isLast(heartbeat, before)) {
             silentMillis.put(server, 0L);
@@ -220,7 +220,7 @@ final class ManagerMember implements ClusterLog {
     }
 
     CompletableFuture<?> change(ChangeRequest request) {
-        return adminDesk.change(request, duties).toCompletableFuture();
+        return adminHandler.change(request, controller).toCompletableFuture();
     }
 
     @Override
@@ -230,7 +230,7 @@ final class ManagerMember implements ClusterLog {
 
     @Override
     public Leadership leadership() {
-        return duties == null ? Leadership.NONE : new Leadership(true, duties.term(), id);
+        return controller == null ? Leadership.NONE : new Leadership(true, controller.term(), id);
     }
 
     @Override

@@ -19,10 +19,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Seeded worlds of servers, shards and managers, in virtual time: see {@link SimulatedCluster} for what is real, {@link
- * SimulatedFaults} for what happens, {@link SimulationChecks} and {@link ShardModel} for what must hold after every event. When
- * troubles end, every operation ends, every shard has its replicas and no server anything else, all is even, and then there
- * is stillness.
+ * Seeded simulations of servers, shards and managers in virtual time. See {@link SimulatedCluster} for which parts are
+ * real, {@link SimulatedFaults} for the faults, and {@link SimulationChecks} and {@link ShardModel} for the invariants
+ * that are checked after every event. When the faults stop, every operation must end, every shard must have its
+ * replicas and no server any others, and the cluster must be balanced and then stay unchanged.
  */
 class ManagerSimulationTest {
 

@@ -6,13 +6,13 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.state.event.ServerMarked;
 import org.junit.jupiter.api.Test;
 
-/** No silence of servers counts that was heard by nobody. */
+/** Time during which no manager was running does not count as missed heartbeats. */
 class ManagersAwayTest {
     private static final long HALF_AN_HOUR_MILLIS = 30 * 60_000;
     private static final long MINUTE_MILLIS = 60_000;
 
     @Test
-    void nobodyIsTakenForDeadWhenAllManagersWereAwayForHalfAnHour() {
+    void noServerIsDeclaredDownAfterAllManagersWereAwayForHalfAnHour() {
         SimulatedCluster cluster = new SimulatedCluster(1, Sabotage.NONE, 5, 6, 3);
         cluster.place();
         cluster.settle();

@@ -27,9 +27,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The manager group without Raft, by its contract only: one log; at most one member at a time that can append to it; members
- * that go on believing they lead for a while. What was proposed to a leader that is deposed may be committed all the same, or
- * not, and it never learns. Each member does the real duties of a leader, in virtual time.
+ * Models the manager group by its contract, without Raft: there is one log, at most one member at a time can append to
+ * it, and deposed members believe for a while that they still lead. A proposal to a deposed leader may or may not
+ * commit, and that leader never learns which. Each member runs the real {@link ClusterController}, in virtual time.
  */
 final class ManagersModel {
 
@@ -163,7 +163,7 @@ final class ManagersModel {
         }
     }
 
-    /** Nobody can append any more. */
+    /** No member can append any more. */
     void endTerm() {
         leader = null;
         for (Pending proposed : List.copyOf(pending)) {
@@ -175,10 +175,10 @@ final class ManagersModel {
         pending.clear();
     }
 
-    private void fail(CompletableFuture<Applied> outcome, boolean isCertain) {
+    private void fail(CompletableFuture<Applied> outcome, boolean notAppended) {
         network.queue.in(
                 network.random(2_000),
-                () -> outcome.completeExceptionally(new ProposalFailedException(isCertain, "not appended")));
+                () -> outcome.completeExceptionally(new ProposalFailedException(notAppended, "not appended")));
     }
 
     CompletableFuture<Applied> propose(ManagerMember member, LoggedCommand command) {
@@ -206,7 +206,7 @@ final class ManagersModel {
         return outcome;
     }
 
-    /** A command that holds whoever leads, as if it had come through one who does. */
+    /** Appends a command that is valid under any leader, as if the leader had proposed it. */
     Applied request(ClusterCommand command) {
         return append(term, new LoggedCommand(1, 1, Clusters.PROPOSER, 0, command));
     }
@@ -255,7 +255,7 @@ final class ManagersModel {
         members.get(member).heartbeat(heartbeat, answer);
     }
 
-    /** An operator asks whoever leads; null if nobody does. Completes with what came of it. */
+    /** Sends an operator's request to the leader and completes with its outcome; null if there is no leader. */
     @Nullable
     CompletableFuture<?> change(ChangeRequest.Builder request) {
         ManagerMember asked = leader;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class PermanentLossTest {
 
     private static final ShardId SHARD = new ShardId(1);
-    private static final long PATIENCE_MILLIS = 120_000;
+    private static final long TIMEOUT_MILLIS = 120_000;
 
     private SimulatedCluster cluster = settled(1);
 
@@ -108,7 +108,7 @@ class PermanentLossTest {
     }
 
     private void await(BooleanSupplier condition) {
-        long until = cluster.queue.now() + PATIENCE_MILLIS;
+        long until = cluster.queue.now() + TIMEOUT_MILLIS;
         while (!condition.getAsBoolean()) {
             assertThat(cluster.queue.now()).as(cluster.describe()).isLessThan(until);
             cluster.queue.step();

@@ -120,11 +120,11 @@ class PlanAgreesTest {
     }
 
     private static void agrees(SimulatedCluster cluster, PlannedChange change, Runnable deed) {
-        ClusterController duties = Objects.requireNonNull(
-                Objects.requireNonNull(cluster.managers.leader()).duties());
-        Plan plan = Plan.of(duties.placementView(), change, LIMITS);
+        ClusterController controller = Objects.requireNonNull(
+                Objects.requireNonNull(cluster.managers.leader()).controller());
+        Plan plan = Plan.of(controller.placementView(), change, LIMITS);
         assertThat(plan.isPossible()).as("%s", plan.refusals()).isTrue();
-        cluster.shards.values().forEach(ShardModel::countAnew);
+        cluster.shards.values().forEach(ShardModel::restartCount);
         int copiedBefore = cluster.checks.copied();
         long begin = cluster.queue.now();
 

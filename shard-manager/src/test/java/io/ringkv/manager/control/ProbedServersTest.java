@@ -19,11 +19,11 @@ class ProbedServersTest extends FiveServers {
 
     @BeforeEach
     void lead() {
-        lead(Clusters.founding(9, 18, 3), false);
+        lead(Clusters.bootstrapRecord(9, 18, 3), false);
     }
 
     @Test
-    void thoseWhoProbeVouch() {
+    void anAnsweredProbeShowsThatAServerIsReachable() {
         assertThat(suspicion(3).getVouchersList())
                 .extracting(Witness::getServer)
                 .containsExactly("s1", "s2");
@@ -37,7 +37,7 @@ class ProbedServersTest extends FiveServers {
         cut.add("3>0");
         pass(120);
         assertThat(stateOf(3)).isEqualTo(ServerState.ACTIVE);
-        assertThat(duties.notices()).anyMatch(notice -> notice.contains("s3 does not reach the manager"));
+        assertThat(controller.notices()).anyMatch(notice -> notice.contains("s3 cannot reach the manager"));
 
         dead.add(3);
         pass(30);
@@ -45,7 +45,7 @@ class ProbedServersTest extends FiveServers {
     }
 
     @Test
-    void aServerThatNobodyReachesIsDeclaredDownInTime() {
+    void aServerThatNoPeerReachesIsDeclaredDownInTime() {
         dead.add(3);
         pass(22);
 
@@ -53,7 +53,7 @@ class ProbedServersTest extends FiveServers {
         assertThat(suspicion(3).getAccusersList())
                 .extracting(Witness::getServer)
                 .containsExactly("s1", "s2");
-        assertThat(suspicion(3).getVerdict()).contains("is silent, and s1, s2 say so too.");
+        assertThat(suspicion(3).getVerdict()).contains("is not sending heartbeats, and s1, s2 cannot reach it either.");
     }
 
     @Test
@@ -63,16 +63,17 @@ class ProbedServersTest extends FiveServers {
 
         assertThat(stateOf(1)).isEqualTo(ServerState.ACTIVE);
         assertThat(suspicion(1).getVerdict())
-                .contains("is heard, but does not answer s5, while s4 can reach it")
-                .doesNotContain("goes one way");
+                .contains("is sending heartbeats, but does not answer s5, while s4 can reach it")
+                .doesNotContain("that fault is in one direction only");
 
         // s1 asks s5 all the same: only the way back is broken.
         asksAlso.put(1, 5);
         pass(4);
         assertThat(suspicion(1).getAccusersList())
                 .singleElement()
-                .satisfies(accuser -> assertThat(accuser.getReached()).isTrue());
-        assertThat(suspicion(1).getVerdict()).endsWith("It reaches s5 itself: that fault goes one way.");
+                .satisfies(reporter -> assertThat(reporter.getReached()).isTrue());
+        assertThat(suspicion(1).getVerdict())
+                .endsWith("It can reach s5 itself, so that fault is in one direction only.");
     }
 
     @Test
@@ -89,7 +90,7 @@ class ProbedServersTest extends FiveServers {
                 .containsExactly("s5");
     }
 
-    // ---- The world around.
+    // ---- Fixture.
 
     /** Besides its targets. */
     private final Map<Integer, Integer> asksAlso = new TreeMap<>();

@@ -9,9 +9,10 @@ import java.util.TreeSet;
 import java.util.function.IntPredicate;
 
 /**
- * One replica of a shard as Ratis makes it behave towards others: terms, votes, a log, a leader that brings the others up to
- * date and commits by majorities of both sets while voters change. Whoever is elected in the middle of such a change goes on
- * with the new set alone, as Ratis does. Messages between replicas take no time; they get lost, or bring part of the log.
+ * One replica of a shard as Ratis makes it behave towards others: terms, votes, a log, a leader that brings the others
+ * up to date and commits by majorities of both sets while voters change. A leader elected in the middle of such a
+ * change goes on with the new set alone, as Ratis does. Messages between replicas take no time; they get lost, or bring
+ * part of the log.
  */
 final class ReplicaModel {
 
@@ -19,7 +20,7 @@ final class ReplicaModel {
 
     private static final long ELECTION_MILLIS = 1_000;
     private static final long STEP_DOWN_MILLIS = 2_000;
-    private static final long STAGING_PATIENCE_MILLIS = 8_000;
+    private static final long STAGING_TIMEOUT_MILLIS = 8_000;
 
     final ServerModel server;
     final ShardModel shard;
@@ -60,7 +61,7 @@ final class ReplicaModel {
         this.ledgerEpoch = ledgerEpoch;
     }
 
-    /** A replica of the first placement. */
+    /** A replica of the initial placement. */
     void begin(ShardEntry first) {
         log.add(first);
         committed = 1;
@@ -272,8 +273,8 @@ final class ReplicaModel {
             }
             append(ShardEntry.transition(term, configuration().voters(), larger));
             staged = 0;
-        } else if (shard.now() - stagedMillis >= STAGING_PATIENCE_MILLIS
-                && silentMillis(staged) >= STAGING_PATIENCE_MILLIS) {
+        } else if (shard.now() - stagedMillis >= STAGING_TIMEOUT_MILLIS
+                && silentMillis(staged) >= STAGING_TIMEOUT_MILLIS) {
             staged = 0;
         }
     }
@@ -317,7 +318,7 @@ final class ReplicaModel {
     /**
      * Asks for votes.
      *
-     * @param isTold by its leader, so that nobody is asked before whether he would miss that one
+     * @param isTold its leader asked it to, so there is no pre-vote
      */
     void campaign(boolean isTold) {
         setElectionTimeout();

@@ -12,7 +12,7 @@ enum Sabotage {
     DOWN_IGNORES_SUSPICION(true),
     /** A leader changes its voters without regard to the last fence in its log. */
     NO_FENCE(false),
-    /** A replica that is made anew obeys a leader of any term. */
+    /** A replica that is rebuilt obeys a leader of any term. */
     NO_TERM_FLOOR(false),
     /** A replica is deleted by an instruction that is older than the replica. */
     CLEAN_IGNORES_EPOCH(false),

@@ -23,7 +23,7 @@ final class ServerModel {
 
     static final long BEAT_MILLIS = 500;
 
-    private static final long SILENT_BUT_NOT_ACCUSED_MILLIS = 2_500;
+    private static final long SILENT_BUT_NOT_REPORTED_MILLIS = 2_500;
     private static final int LATE_MILLIS_MOST = 60_000;
 
     final int number;
@@ -39,10 +39,10 @@ final class ServerModel {
     boolean isCutFromServers;
     boolean isCutFromManagers;
 
-    /** Its disk was emptied, or it was removed: it never comes back. */
+    /** Its disk was wiped, or it was removed: it never comes back. */
     boolean isGone;
 
-    /** Instructions of these kinds do not arrive before somebody delivers them. */
+    /** Instructions of these kinds are held back until the test delivers them. */
     final Set<Instruction.ActionCase> delayed = EnumSet.noneOf(Instruction.ActionCase.class);
 
     /** Those that did not. */
@@ -125,7 +125,7 @@ final class ServerModel {
         });
     }
 
-    /** Its disk is emptied, and so is its name. */
+    /** Wipes its disk, and with it its identity. */
     void vanish() {
         crash();
         isGone = true;
@@ -280,7 +280,7 @@ final class ServerModel {
                 report.addFollowers(FollowerReport.newBuilder()
                         .setServerId(voter)
                         .setMatchIndex(replica.matchOf(voter))
-                        .setSilentMillis(isHidden ? Math.max(silent, SILENT_BUT_NOT_ACCUSED_MILLIS) : silent));
+                        .setSilentMillis(isHidden ? Math.max(silent, SILENT_BUT_NOT_REPORTED_MILLIS) : silent));
             }
         }
     }

@@ -7,7 +7,7 @@ import java.util.TreeSet;
 /** An entry of a shard's log. No two are equal: the same object lies in the logs of all that have it. */
 final class ShardEntry {
 
-    private static final SortedSet<Integer> NOBODY = Collections.emptySortedSet();
+    private static final SortedSet<Integer> NO_SERVERS = Collections.emptySortedSet();
 
     enum Kind {
         VOTERS,
@@ -33,7 +33,7 @@ final class ShardEntry {
     }
 
     static ShardEntry voters(long term, SortedSet<Integer> voters) {
-        return new ShardEntry(term, Kind.VOTERS, voters, NOBODY, 0, 0);
+        return new ShardEntry(term, Kind.VOTERS, voters, NO_SERVERS, 0, 0);
     }
 
     static ShardEntry transition(long term, SortedSet<Integer> before, SortedSet<Integer> voters) {
@@ -41,11 +41,11 @@ final class ShardEntry {
     }
 
     static ShardEntry fence(long term, long epoch, long operation) {
-        return new ShardEntry(term, Kind.FENCE, NOBODY, NOBODY, epoch, operation);
+        return new ShardEntry(term, Kind.FENCE, NO_SERVERS, NO_SERVERS, epoch, operation);
     }
 
     static ShardEntry write(long term) {
-        return new ShardEntry(term, Kind.WRITE, NOBODY, NOBODY, 0, 0);
+        return new ShardEntry(term, Kind.WRITE, NO_SERVERS, NO_SERVERS, 0, 0);
     }
 
     /** Of the leader that made it. */

@@ -138,7 +138,7 @@ final class ShardModel {
         return fewestVoters;
     }
 
-    void countAnew() {
+    void restartCount() {
         leaderChanges = 0;
         fewestVoters = voters.size();
     }
@@ -206,8 +206,8 @@ final class ShardModel {
                 .isTrue();
     }
 
-    /** Whoever deletes his replica is needed by nobody. */
-    void checkNobodyNeeds(int server, Instruction instruction) {
+    /** A replica may be deleted only if the shard does not need it. */
+    void checkNotNeeded(int server, Instruction instruction) {
         assertThat(voters)
                 .as("%s: server %d deletes no replica of the committed voters, by %s", context(), server, instruction)
                 .doesNotContain(server);
@@ -241,7 +241,7 @@ final class ShardModel {
         return leader;
     }
 
-    /** Whether there is a replica whose server is alive, or was so lately. */
+    /** Whether there is a replica whose server is alive, or was so recently. */
     boolean wasAwakeWithin(int server, long millis) {
         ReplicaModel replica = replicas.get(server);
         return replica != null && replica.isThere() && replica.server.wasAwakeWithin(millis);
@@ -255,7 +255,7 @@ final class ShardModel {
                 .orElse(0);
     }
 
-    /** A replica of the first placement. */
+    /** A replica of the initial placement. */
     void begin(ReplicaModel replica) {
         assertThat(voters).as("%s: created only by first placement", context()).isEqualTo(first.voters());
         replicas.put(replica.server.number, replica);

@@ -29,15 +29,16 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster in virtual time: real duties of managers over models of what they watch and steer. Quiet time is skipped: when
- * nothing is under way, nobody is missed and nothing was logged for a while, the next thing to happen comes from outside.
+ * A cluster in virtual time: real manager controllers over models of servers, shards and the network. Idle time is
+ * skipped: when no operation runs, no server is missing and nothing was logged for a while, only an external event can
+ * change anything.
  */
 final class SimulatedCluster {
 
     static final long BYTES_PER_SECOND = 8L << 20;
 
     /** After so long without a fault all must be as it should be. */
-    private static final long PATIENCE_MILLIS = 30 * 60_000;
+    private static final long TIMEOUT_MILLIS = 30 * 60_000;
 
     private static final long STILL_MILLIS = 8_000;
     private static final long LOOK_MILLIS = 500;
@@ -77,7 +78,7 @@ final class SimulatedCluster {
         ControlSettings settings = new ControlSettings(
                 new LivenessLimits(500, 3_000, 10_000), 3, 2_000, 30_000, 5, 100, OperationSettings.USUAL);
         this.managers = new ManagersModel(network, settings, sabotage, checks, shards, this::placed);
-        managers.request(new CreateCluster(Clusters.founding(expected, shardCount, replicationFactor)));
+        managers.request(new CreateCluster(Clusters.bootstrapRecord(expected, shardCount, replicationFactor)));
         for (int server = 0; server < expected; server++) {
             addServer();
         }
@@ -104,9 +105,9 @@ final class SimulatedCluster {
         return servers.values().stream().filter(server -> !server.isGone).toList();
     }
 
-    /** Waits for the first placement. */
+    /** Waits for the initial placement. */
     void place() {
-        long until = queue.now() + PATIENCE_MILLIS;
+        long until = queue.now() + TIMEOUT_MILLIS;
         while (!managers.state().isPlaced()) {
             queue.runFor(100);
             assertThat(queue.now()).as("%s: is placed", context).isLessThan(until);
@@ -127,7 +128,7 @@ final class SimulatedCluster {
         }
     }
 
-    /** Lives with troubles and quiet in turn. */
+    /** Alternates between faults and idle time. */
     void live(double hours) {
         place();
         settle();
@@ -136,12 +137,12 @@ final class SimulatedCluster {
             settle();
             queue.skip((long) (-Math.log(1 - random.nextDouble()) * faults.quietMillis()));
         }
-        checkStillness();
+        checkStable();
     }
 
     /** Nothing is broken any more: waits until all is as it should be. */
     void settle() {
-        long until = queue.now() + PATIENCE_MILLIS;
+        long until = queue.now() + TIMEOUT_MILLIS;
         long asked = 0;
         String flaw = flaw();
         while (flaw != null || managers.stillMillis() < STILL_MILLIS) {
@@ -158,9 +159,9 @@ final class SimulatedCluster {
         checkMembersAgree();
     }
 
-    /** Waits until nothing is under way and nothing proposed, whatever state the servers are in. */
+    /** Waits until nothing is in progress and nothing proposed, whatever state the servers are in. */
     void rest() {
-        long until = queue.now() + PATIENCE_MILLIS;
+        long until = queue.now() + TIMEOUT_MILLIS;
         while (managers.stillMillis() < STILL_MILLIS || flawOfRest() != null) {
             if (queue.now() >= until) {
                 throw new AssertionError(network.context() + ": no rest: " + flawOfRest() + ". " + describe());
@@ -196,12 +197,12 @@ final class SimulatedCluster {
         }
     }
 
-    /** An operator asks whoever leads the managers; whatever comes of it shows. */
+    /** Sends an operator's request to the leading manager, and ignores the reply. */
     void ask(ChangeRequest.Builder request) {
         Object unused = managers.change(request);
     }
 
-    /** What is not as it should be, for people; null if all is. */
+    /** Describes why the cluster has not converged; null if it has. */
     @Nullable
     String flaw() {
         ClusterState state = managers.state();
@@ -225,18 +226,18 @@ final class SimulatedCluster {
     private @Nullable String flawOfRest() {
         ClusterState state = managers.state();
         ManagerMember leader = managers.leader();
-        ClusterController duties = leader == null ? null : leader.duties();
-        if (duties == null) {
+        ClusterController controller = leader == null ? null : leader.controller();
+        if (controller == null) {
             return "no manager leads";
         }
         if (!state.operations().running().isEmpty()) {
             return "an operation runs: " + state.operations().running().values() + ", waits for "
-                    + duties.operationDesk().waits();
+                    + controller.operationController().waits();
         }
-        if (state.operations().cleanings().stream().anyMatch(cleaning -> isToBeHeard(cleaning.server()))) {
-            return "not cleaned: " + state.operations().cleanings();
+        if (state.operations().deletions().stream().anyMatch(deletion -> isToBeHeard(deletion.server()))) {
+            return "not cleaned: " + state.operations().deletions();
         }
-        List<ShardChange> proposals = Planner.propose(duties.placementView());
+        List<ShardChange> proposals = Planner.propose(controller.placementView());
         return proposals.isEmpty() ? null : "still proposed: " + proposals;
     }
 
@@ -295,7 +296,7 @@ final class SimulatedCluster {
     }
 
     /** When all is as it should be, nothing is done any more. */
-    private void checkStillness() {
+    private void checkStable() {
         long events = managers.state().history().total();
         queue.runFor(60_000);
         assertThat(managers.state().history().total())
@@ -303,12 +304,12 @@ final class SimulatedCluster {
                 .isEqualTo(events);
     }
 
-    /** What was last tried, for whoever reads a failure. */
+    /** The latest operations and notices, for failure messages. */
     String describe() {
         List<Object> last = new ArrayList<>(managers.state().operations().finished());
         List<String> notices = new ArrayList<>();
-        if (managers.leader() != null && managers.leader().duties() != null) {
-            notices = managers.leader().duties().notices();
+        if (managers.leader() != null && managers.leader().controller() != null) {
+            notices = managers.leader().controller().notices();
         }
         return "Last operations " + last.subList(Math.max(0, last.size() - 5), last.size()) + ", notices " + notices
                 + ", shards " + managers.state().shards().values();

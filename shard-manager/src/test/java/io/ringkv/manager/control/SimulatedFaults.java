@@ -20,8 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What happens to a cluster from outside: faults, and what operators want. A few at a time, in bad weather for messages; at
- * the end everything is mended that can be.
+ * Injects faults and operator actions into a {@link SimulatedCluster}, a few at a time and often over a lossy network,
+ * and then heals everything that can be healed.
  */
 final class SimulatedFaults {
 
@@ -41,7 +41,7 @@ final class SimulatedFaults {
         this.cluster = cluster;
     }
 
-    /** How long it is quiet between troubles, on average. */
+    /** The mean idle time between bursts of faults. */
     long quietMillis() {
         return QUIET_MILLIS;
     }
@@ -60,19 +60,19 @@ final class SimulatedFaults {
         return cluster.random.nextInt(bound);
     }
 
-    /** Several faults and wishes within a short time; in the end all that is broken is mended. */
+    /** Injects several faults and operator actions within a short time, then heals all faults. */
     void strike() {
         cluster.network.setLossy(random(3) > 0);
         int window = SHORT_MILLIS + random(WINDOW_MILLIS);
-        int troubles = 1 + random(AT_ONCE_MOST);
-        for (int trouble = 0; trouble < troubles; trouble++) {
+        int count = 1 + random(AT_ONCE_MOST);
+        for (int fault = 0; fault < count; fault++) {
             cluster.queue.in(random(window), this::any);
         }
         cluster.queue.runFor(window + random(SHORT_MILLIS));
-        mend();
-        // Whatever was to be mended later has been by now, or is once more.
+        heal();
+        // By now every delayed recovery has run; heal once more.
         cluster.queue.runFor(2 * LONG_MILLIS);
-        mend();
+        heal();
     }
 
     private void any() {
@@ -114,7 +114,7 @@ final class SimulatedFaults {
                         .setPauseOperations(PauseOperations.newBuilder().setPaused(random(2) == 0)));
             case 18 -> cancel();
             case 19, 20 -> move();
-            case 21, 22 -> trouble(cluster.managers);
+            case 21, 22 -> fault(cluster.managers);
             case 23 -> allManagersFail();
             case 24 -> cluster.shards.values().forEach(this::deposeLeader);
             default -> severalCrash();
@@ -126,8 +126,8 @@ final class SimulatedFaults {
         return present.get(random(present.size()));
     }
 
-    private void later(Runnable mended) {
-        cluster.queue.in(1 + random(random(3) == 0 ? SHORT_MILLIS : LONG_MILLIS), mended);
+    private void later(Runnable healed) {
+        cluster.queue.in(1 + random(random(3) == 0 ? SHORT_MILLIS : LONG_MILLIS), healed);
     }
 
     private void crash(ServerModel server) {
@@ -163,7 +163,7 @@ final class SimulatedFaults {
         later(server::start);
     }
 
-    /** Its disk is emptied: what starts again is another server. */
+    /** Its disk is wiped: what starts again is another server. */
     private void vanish(ServerModel server) {
         boolean canBeSpared = cluster.shards.values().stream().allMatch(shard -> shard.canLose(server.number));
         if (server.isAwake() && canBeSpared) {
@@ -201,7 +201,7 @@ final class SimulatedFaults {
         }
     }
 
-    /** Somebody moves or replaces a replica by hand, whether that makes sense or not. */
+    /** An operator moves or replaces a random replica, whether that makes sense or not. */
     private void move() {
         ClusterState state = cluster.managers.state();
         List<ShardId> ids = new ArrayList<>(state.shards().keySet());
@@ -220,7 +220,7 @@ final class SimulatedFaults {
         }
     }
 
-    private void trouble(ManagersModel managers) {
+    private void fault(ManagersModel managers) {
         ManagerMember leader = managers.leader();
         if (leader == null) {
             return;
@@ -259,7 +259,7 @@ final class SimulatedFaults {
         }
     }
 
-    private void mend() {
+    private void heal() {
         cluster.network.setLossy(false);
         cluster.network.heal();
         for (ServerModel server : cluster.present()) {

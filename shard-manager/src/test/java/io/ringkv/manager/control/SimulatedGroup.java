@@ -76,12 +76,12 @@ final class SimulatedGroup {
     void tick() {
         for (Member member : members) {
             member.catchUp();
-            if (member.duties != null) {
-                member.duties.tick(random.nextInt(40) == 0 ? 60_000 : TICK);
+            if (member.controller != null) {
+                member.controller.tick(random.nextInt(40) == 0 ? 60_000 : TICK);
             }
-            boolean isDeposed = member != leader && member.duties != null;
+            boolean isDeposed = member != leader && member.controller != null;
             if (isDeposed && random.nextInt(5) == 0) {
-                member.duties = null;
+                member.controller = null;
             }
         }
     }
@@ -90,17 +90,17 @@ final class SimulatedGroup {
     @Nullable
     Answer heartbeat(ServerId server, HeartbeatRequest heartbeat, boolean strays) {
         Member member = strays ? members.get(random.nextInt(members.size())) : leader;
-        ClusterController duties = member.duties;
-        if (duties == null || member.applied.stateOf(server) == null) {
+        ClusterController controller = member.controller;
+        if (controller == null || member.applied.stateOf(server) == null) {
             return null;
         }
-        HeartbeatCache.Reception reception = duties.heartbeat(server, heartbeat);
+        HeartbeatCache.Reception reception = controller.heartbeat(server, heartbeat);
         return reception == HeartbeatCache.Reception.NEWEST
-                ? new Answer(duties.term(), duties.instructionsFor(server))
+                ? new Answer(controller.term(), controller.instructionsFor(server))
                 : null;
     }
 
-    /** A request that holds whoever leads. */
+    /** A request that is valid under any leader. */
     void request(ClusterCommand command) {
         append(new LoggedCommand(1, 1, new ManagerId(1), 0, command));
     }
@@ -131,7 +131,7 @@ final class SimulatedGroup {
         private final ManagerId id;
         private ClusterState applied = ClusterState.EMPTY;
         private int appliedIndex;
-        private @Nullable ClusterController duties;
+        private @Nullable ClusterController controller;
 
         Member(ManagerId id) {
             this.id = id;
@@ -140,7 +140,7 @@ final class SimulatedGroup {
         /** A leader is ready once it has applied all. */
         void lead(long newTerm) {
             catchUp();
-            duties = new ClusterController(
+            controller = new ClusterController(
                     newTerm,
                     new ControlSettings(new LivenessLimits(TICK, 3_000, 10_000), 3, 2_000, 30_000, 5, 100, operations),
                     applied,
@@ -159,8 +159,8 @@ final class SimulatedGroup {
                 applied = ClusterMachine.apply(applied, EntryCodec.decode(entry.bytes()), entry.term(), appliedIndex)
                         .state();
             }
-            if (duties != null) {
-                duties.stateChanged(applied);
+            if (controller != null) {
+                controller.stateChanged(applied);
             }
         }
     }

@@ -28,7 +28,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** What must hold after every entry of the manager's log, as far as it takes the whole world to judge it. */
+/** Checks, after every entry of the manager's log, the invariants that need a global view of the simulation. */
 final class SimulationChecks {
 
     private final SimulatedNetwork network;
@@ -119,7 +119,7 @@ final class SimulationChecks {
                 .isFalse();
     }
 
-    /** Whether a leader that reports has heard it all the time. */
+    /** Whether a leader that reports has had answers from it all the time. */
     private boolean isSeenByOthers(int server, ShardId id) {
         ReplicaModel leader = shard(id).leader();
         return leader != null

@@ -49,7 +49,7 @@ class KnownAddressesTest {
         assertThat(KnownAddresses.read(directory).all()).isEqualTo(addresses);
     }
 
-    /** The fear: one bad bit in a file that only helps keeps the manager from starting. */
+    /** Guards against: one bad bit in a file that only helps keeps the manager from starting. */
     @Test
     void leavesOutWhatNoConnectionCanBeMadeTo() throws Exception {
         Path file = directory.resolve("addresses");

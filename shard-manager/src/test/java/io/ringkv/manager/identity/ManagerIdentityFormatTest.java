@@ -12,19 +12,19 @@ import org.junit.jupiter.api.Test;
 
 class ManagerIdentityFormatTest {
 
-    private static final BootstrapRecord FOUNDING = Clusters.founding(3, 6, 3);
+    private static final BootstrapRecord BOOTSTRAP_RECORD = Clusters.bootstrapRecord(3, 6, 3);
     private static final ManagerIdentity FRESH = ManagerIdentity.fresh(new ManagerId(1));
 
     private final ManagerIdentityFormat format = new ManagerIdentityFormat();
 
     @Test
     void readsWhatItWrote() {
-        ManagerIdentity founder = FRESH.withFounding(FOUNDING);
+        ManagerIdentity initialMember = FRESH.withBootstrapRecord(BOOTSTRAP_RECORD);
 
         assertThat(format.read(format.write(FRESH))).isEqualTo(FRESH);
-        assertThat(format.read(format.write(founder))).isEqualTo(founder);
-        assertThat(format.read(format.write(founder.asMember()))).isEqualTo(founder.asMember());
-        assertThat(founder.record()).isEqualTo(Clusters.manager(1));
+        assertThat(format.read(format.write(initialMember))).isEqualTo(initialMember);
+        assertThat(format.read(format.write(initialMember.asMember()))).isEqualTo(initialMember.asMember());
+        assertThat(initialMember.record()).isEqualTo(Clusters.manager(1));
     }
 
     @Test
@@ -34,30 +34,30 @@ class ManagerIdentityFormatTest {
                 .isInstanceOf(IllegalArgumentException.class);
         assertThatThrownBy(() -> format.read(format.write(FRESH).with("member", "true")))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("member of no group");
+                .hasMessageContaining("a member but has no group");
     }
 
     @Test
-    void keepsTheStandingOfOneThatCameLater() {
+    void keepsTheJoinRecordOfAManagerThatJoinedLater() {
         JoinRecord known = new JoinRecord(Clusters.CLUSTER, null, Clusters.manager(1), 0);
-        ManagerIdentity standby = FRESH.withStanding(known);
+        ManagerIdentity standby = FRESH.withJoinRecord(known);
         ManagerIdentity prepared =
-                standby.withStanding(known.prepared(FOUNDING.managerGroup(), Clusters.manager(1), 4));
+                standby.withJoinRecord(known.prepared(BOOTSTRAP_RECORD.managerGroup(), Clusters.manager(1), 4));
 
         for (ManagerIdentity identity : List.of(
                 standby, prepared, prepared.asMember(), prepared.asMember().asGone())) {
             assertThat(format.read(format.write(identity))).isEqualTo(identity);
         }
         assertThat(prepared.asMember().asGone().isGone()).isTrue();
-        assertThat(prepared.group()).isEqualTo(FOUNDING.managerGroup());
+        assertThat(prepared.group()).isEqualTo(BOOTSTRAP_RECORD.managerGroup());
         assertThat(prepared.preparedBy()).isEqualTo(4);
-        assertThatThrownBy(standby::asMember).hasMessageContaining("member of no group");
+        assertThatThrownBy(standby::asMember).hasMessageContaining("a member but has no group");
     }
 
     @Test
-    void refusesAFoundingOfOthers() {
-        assertThatThrownBy(() -> new ManagerIdentity(new ManagerId(9), FOUNDING, null, false, false))
+    void refusesABootstrapRecordOfOtherManagers() {
+        assertThatThrownBy(() -> new ManagerIdentity(new ManagerId(9), BOOTSTRAP_RECORD, null, false, false))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessageContaining("not among the founders");
+                .hasMessageContaining("not an initial member");
     }
 }

@@ -31,7 +31,7 @@ class RunMarkerTest {
     }
 
     @Test
-    void distrustsAHostThatWasStartedAnewOrCannotBeKnown() {
+    void distrustsAHostThatRebootedOrHasNoBootId() {
         RunMarker.look(directory, "boot1").begin();
         assertThat(RunMarker.look(directory, "boot2").isAfterDisorder()).isTrue();
         assertThat(RunMarker.look(directory, "").isAfterDisorder()).isTrue();
@@ -51,7 +51,7 @@ class RunMarkerTest {
         assertThat(RunMarker.look(directory, "boot2").isAfterDisorder()).isFalse();
     }
 
-    /** The fear: one bad bit in a file that only warns keeps the manager from starting. */
+    /** Guards against: one bad bit in a file that only warns keeps the manager from starting. */
     @Test
     void distrustsADamagedFile() throws IOException {
         RunMarker.look(directory, "boot1").begin();

@@ -145,7 +145,7 @@ class LivenessDetectorTest {
         assertThat(detector.held()).isEmpty();
     }
 
-    /** The fear: four servers that an operator has given up hold back the repair of every one that dies later. */
+    /** Guards against: four servers that an operator has given up hold back the repair of every one that dies later. */
     @Test
     void forgetsWhoWasHeldOnceAnOperatorHasConfirmedIt() {
         pass(DOWN, nine.subList(4, 9));
@@ -176,7 +176,7 @@ class LivenessDetectorTest {
     }
 
     @Test
-    void declaresNobodyTwice() {
+    void declaresNoServerDownTwice() {
         pass(DOWN, nine.subList(1, 9));
         detector.update(nine, List.of(id(1)));
 
@@ -198,7 +198,7 @@ class LivenessDetectorTest {
                 .hasMessageContaining("0 < tick < suspect < down");
     }
 
-    /** Lets time pass in ticks, in each of which the given servers are heard. */
+    /** Lets time pass in ticks, in each of which the given servers send heartbeats. */
     private void pass(long millis, List<ServerId> heard) {
         for (long passed = 0; passed < millis; passed += TICK) {
             heard.forEach(detector::heard);

@@ -14,8 +14,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Seeded worlds in which servers die and return, heartbeats get lost, and the detector itself sleeps or loses leadership.
- * The world knows who lives; the detector must never accuse one that lives and is heard, and must find every single death.
+ * Seeded simulations in which servers die and return, heartbeats are lost, and the detector itself pauses or loses
+ * leadership. The detector must never declare a live, responsive server dead, and must detect every isolated failure.
  */
 class LivenessSimulationTest {
 
@@ -25,7 +25,7 @@ class LivenessSimulationTest {
     private static final int TICKS = 2_000;
 
     @Test
-    void neverAccusesAServerThatIsHeardAndFindsEveryLoneDeath() {
+    void neverSuspectsAResponsiveServerAndDetectsEveryIsolatedFailure() {
         for (long seed = 0; seed < WORLDS; seed++) {
             new World(seed).run();
         }

@@ -61,14 +61,16 @@ class CodecTest {
         StateSnapshot snapshot = SnapshotCodec.decode(golden);
 
         assertThat(snapshot.state())
-                .isEqualTo(new Clusters.Log().placed(Clusters.founding(1, 1, 1)).state());
+                .isEqualTo(new Clusters.Log()
+                        .placed(Clusters.bootstrapRecord(1, 1, 1))
+                        .state());
         assertThat(SnapshotCodec.encode(snapshot)).isEqualTo(golden);
     }
 
     /** This text may never change either. */
     @Test
     void readsASnapshotWithOperations() {
-        Clusters.Log log = new Clusters.Log().placed(Clusters.founding(4, 1, 3));
+        Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(4, 1, 3));
         log.apply(Clusters.move(1, 2, 1));
         log.apply(new AdvanceOperation(1, 0, null));
         log.apply(new AdvanceOperation(1, 1, null));
@@ -78,7 +80,7 @@ class CodecTest {
         log.apply(new PauseOperations(true));
         byte[] golden = HexFormat.of().parseHex(GoldenSnapshots.WITH_OPERATIONS);
 
-        assertThat(log.state().operations().cleanings()).hasSize(1);
+        assertThat(log.state().operations().deletions()).hasSize(1);
         assertThat(SnapshotCodec.encode(new StateSnapshot(3, 20, log.state()))).isEqualTo(golden);
         assertThat(SnapshotCodec.decode(golden).state()).isEqualTo(log.state());
     }
@@ -97,7 +99,7 @@ class CodecTest {
         UnknownFieldSet unknown = UnknownFieldSet.newBuilder()
                 .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                 .build();
-        MarkServerCommand younger =
+        MarkServerCommand later =
                 entry().getMarkServer().toBuilder().setToValue(42).build();
 
         assertUnreadable(entry().toBuilder().setUnknownFields(unknown), "does not know");
@@ -105,7 +107,7 @@ class CodecTest {
                 entry().toBuilder()
                         .setMarkServer(entry().getMarkServer().toBuilder().setUnknownFields(unknown)),
                 "does not know");
-        assertUnreadable(entry().toBuilder().setMarkServer(younger), "does not know");
+        assertUnreadable(entry().toBuilder().setMarkServer(later), "does not know");
     }
 
     @Test
@@ -117,7 +119,7 @@ class CodecTest {
 
     @Test
     void findsEveryFlippedBitAndEveryTruncationOfASnapshot() {
-        Clusters.Log log = new Clusters.Log().placed(Clusters.founding(3, 4, 3));
+        Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(3, 4, 3));
         byte[] bytes = SnapshotCodec.encode(new StateSnapshot(3, 20, log.state()));
 
         assertThat(SnapshotCodec.decode(bytes).state()).isEqualTo(log.state());
@@ -145,13 +147,13 @@ class CodecTest {
     }
 
     @Test
-    void keepsAFounding() {
-        CreateCluster create = new CreateCluster(Clusters.founding(3, 6, 3));
+    void keepsABootstrapRecord() {
+        CreateCluster create = new CreateCluster(Clusters.bootstrapRecord(3, 6, 3));
         LoggedCommand logged = new LoggedCommand(1, 0, Clusters.PROPOSER, 0, create);
 
         assertThat(EntryCodec.decode(EntryCodec.encode(logged))).isEqualTo(logged);
-        assertThat(StateMessages.fromMessage(StateMessages.toMessage(create.founding())))
-                .isEqualTo(create.founding());
+        assertThat(StateMessages.fromMessage(StateMessages.toMessage(create.bootstrapRecord())))
+                .isEqualTo(create.bootstrapRecord());
     }
 
     @ParameterizedTest
@@ -182,7 +184,7 @@ class CodecTest {
 
     @Test
     void keepsTheLifeOfServersInSnapshots() {
-        Clusters.Log log = new Clusters.Log().placed(Clusters.founding(5, 4, 3));
+        Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(5, 4, 3));
         log.apply(new DrainServer(Clusters.server(1), true));
         log.apply(new MaintainServer(Clusters.server(2), 60_000));
         log.apply(new MarkServer(Clusters.server(4), ServerState.ACTIVE, ServerState.DOWN));
@@ -198,7 +200,7 @@ class CodecTest {
 
     @Test
     void keepsManagersInSnapshots() {
-        Clusters.Log log = new Clusters.Log().placed(Clusters.founding(3, 4, 3));
+        Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(3, 4, 3));
         log.apply(new RegisterStandby(new ManagerId(4), "", Clusters.managerAddresses(4)));
         log.apply(new RegisterStandby(new ManagerId(5), "x", Clusters.managerAddresses(5)));
         log.apply(new ForgetStandby(new ManagerId(5)));

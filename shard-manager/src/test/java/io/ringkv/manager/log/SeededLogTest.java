@@ -74,7 +74,7 @@ class SeededLogTest {
                 folded = recorded.event().foldInto(folded);
             }
 
-            assertThat(folded.founding()).as("seed %d", seed).isEqualTo(state.founding());
+            assertThat(folded.bootstrapRecord()).as("seed %d", seed).isEqualTo(state.bootstrapRecord());
             assertThat(folded.shards()).as("seed %d", seed).isEqualTo(state.shards());
             assertThat(folded.servers()).as("seed %d", seed).isEqualTo(state.servers());
             assertThat(folded.operations()).as("seed %d", seed).isEqualTo(state.operations());

@@ -47,12 +47,16 @@ class ManagerHeartbeatSenderTest {
         loops.close();
     }
 
-    /** The fear: the address of a manager that is gone is used by another cluster, and one standby after the other ends. */
+    /**
+     * Guards against: the address of a manager that is gone is used by another cluster, and one standby after the other
+     * ends.
+     */
     @Test
-    void goesOnWhenAStrangerHasAnOldAddress() {
+    void continuesWhenAnotherClusterHasAnOldAddress() {
         ShardMap map = ClusterMachine.apply(
                         ClusterState.EMPTY,
-                        new LoggedCommand(1, 1, new ManagerId(1), 0, new CreateCluster(Clusters.founding(3, 6, 3))),
+                        new LoggedCommand(
+                                1, 1, new ManagerId(1), 0, new CreateCluster(Clusters.bootstrapRecord(3, 6, 3))),
                         1,
                         1)
                 .state()
@@ -62,10 +66,10 @@ class ManagerHeartbeatSenderTest {
                 GetShardMapReply.newBuilder()
                         .setShardMap(ShardMapMessages.toMessage(map))
                         .build());
-        ManagerHeartbeatSender attendant = attendant(List.of(STRANGER, SERVER));
+        ManagerHeartbeatSender sender = sender(List.of(STRANGER, SERVER));
 
         for (int i = 0; i < 20; i++) {
-            attendant.tick();
+            sender.tick();
         }
 
         assertThat(refusals).isEmpty();
@@ -73,19 +77,19 @@ class ManagerHeartbeatSenderTest {
     }
 
     @Test
-    void endsWhenAWholeRoundFindsNobodyButAStranger() {
-        ManagerHeartbeatSender attendant = attendant(List.of(STRANGER, SILENT));
+    void endsWhenAWholeRoundFindsOnlyAnotherCluster() {
+        ManagerHeartbeatSender sender = sender(List.of(STRANGER, SILENT));
 
-        attendant.tick();
+        sender.tick();
         assertThat(refusals).isEmpty();
-        attendant.tick();
+        sender.tick();
 
         assertThat(refusals)
                 .singleElement()
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.WRONG_CLUSTER));
     }
 
-    private ManagerHeartbeatSender attendant(List<HostPort> given) {
+    private ManagerHeartbeatSender sender(List<HostPort> given) {
         io.ringkv.rpc.ManagerRecord record =
                 ShardMapMessages.toMessage(new ManagerRecord(new ManagerId(9), "m9", "self:1", "self:2", "self:3"));
         ManagerHeartbeatSender.Self self =
@@ -101,18 +105,18 @@ class ManagerHeartbeatSenderTest {
         }
 
         @Override
-        CompletableFuture<AttendReply> attend(HostPort peerDoor, AttendRequest request) {
+        CompletableFuture<AttendReply> attend(HostPort peerAddress, AttendRequest request) {
             return CompletableFuture.failedFuture(
                     new RingKvException(ErrorCode.WRONG_CLUSTER, "This is another cluster's manager"));
         }
 
         @Override
-        CompletableFuture<GetShardMapReply> shardMap(HostPort clientDoor, GetShardMapRequest request) {
-            GetShardMapReply reply = maps.get(clientDoor);
+        CompletableFuture<GetShardMapReply> shardMap(HostPort clientAddress, GetShardMapRequest request) {
+            GetShardMapReply reply = maps.get(clientAddress);
             if (reply != null) {
                 return CompletableFuture.completedFuture(reply);
             }
-            ErrorCode code = clientDoor.equals(STRANGER) ? ErrorCode.WRONG_CLUSTER : ErrorCode.UNAVAILABLE;
+            ErrorCode code = clientAddress.equals(STRANGER) ? ErrorCode.WRONG_CLUSTER : ErrorCode.UNAVAILABLE;
             return CompletableFuture.failedFuture(new RingKvException(code, "No map here"));
         }
     }

@@ -28,7 +28,7 @@ class MembershipControllerTest {
             .toList();
 
     private final FakeGroup group = new FakeGroup();
-    private final MembershipController duties = new MembershipController(
+    private final MembershipController controller = new MembershipController(
             7,
             SELF,
             RosterLimits.USUAL,
@@ -39,7 +39,7 @@ class MembershipControllerTest {
             Runnable::run,
             Map::of);
 
-    /** The fear: Raft has forgotten a voter, nobody sends it anything, and the next death leaves no majority. */
+    /** Guards against: Ratis stops replicating to a voter, and the next failure leaves no majority. */
     @Test
     void stepsDownWhenItSendsItsLogToFewerThanAllVotersTwiceInARow() {
         look(2, 3);
@@ -54,19 +54,19 @@ class MembershipControllerTest {
         assertThat(group.stepDowns).isEqualTo(1);
     }
 
-    /** The fear: no server can reach it, so nothing is repaired, and in the end all are taken for dead. */
+    /** Guards against: no server can reach it, so nothing is repaired, and in the end all are taken for dead. */
     @Test
     void letsAnotherLeadNowAndThenWhenNoServerReachesIt() {
         group.mayTransfer = true;
         look(2, 3);
-        duties.giveWay();
-        duties.giveWay();
+        controller.handOverLeadership();
+        controller.handOverLeadership();
         assertThat(group.transfers).containsExactly(new ManagerId(2));
 
         for (int i = 0; i < RosterLimits.USUAL.replaceAfterMillis() / 200; i++) {
             look(2, 3);
         }
-        duties.giveWay();
+        controller.handOverLeadership();
         assertThat(group.transfers)
                 .as("the first one did not take it")
                 .containsExactly(new ManagerId(2), new ManagerId(3));
@@ -79,7 +79,7 @@ class MembershipControllerTest {
         }
         Set<ManagerId> voters = Set.of(SELF, new ManagerId(2), new ManagerId(3));
         group.seen = new GroupObservation(true, 7, SELF, voters, false, null, others);
-        duties.tick(200, new ManagerRoster(MEMBERS, List.of(), 3, 0, null, List.of()));
+        controller.tick(200, new ManagerRoster(MEMBERS, List.of(), 3, 0, null, List.of()));
     }
 
     private static final class FakeGroup implements MemberGroup {
@@ -89,7 +89,7 @@ class MembershipControllerTest {
         private boolean mayTransfer;
 
         @Override
-        public GroupObservation sighting() {
+        public GroupObservation observation() {
             return seen;
         }
 

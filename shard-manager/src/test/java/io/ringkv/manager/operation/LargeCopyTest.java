@@ -12,12 +12,12 @@ import java.util.Objects;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The fear: a shard of 20 GiB is copied again and again, and never to the end. */
+/** Guards against: a shard of 20 GiB is copied repeatedly, and never to the end. */
 class LargeCopyTest {
     private static final ShardId SHARD = new ShardId(1);
     private static final long HOUR_MILLIS = 3_600_000;
 
-    private final Clusters.Log log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+    private final Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(5, 1, 3));
     private final ScriptedShard shard = new ScriptedShard(List.of(2L, 3L, 4L));
 
     @Test
@@ -28,7 +28,7 @@ class LargeCopyTest {
     }
 
     @Test
-    void goesOnWithItAlsoWhileNobodyLeads() {
+    void continuesItWhileThereIsNoLeader() {
         untilCopying();
         assertThat(operation().step()).isEqualTo(OperationStep.ADD);
         assertThat(next(HOUR_MILLIS)).isInstanceOf(OperationAction.Wait.class);
@@ -47,11 +47,11 @@ class LargeCopyTest {
 
         assertThat(next(0)).isInstanceOfSatisfying(OperationAction.Undo.class, undo -> {
             assertThat(undo.goal()).isEqualTo(UndoGoal.RETRY);
-            assertThat(undo.cause()).isEqualTo("The replica at s5 was lost before it was a voter.");
+            assertThat(undo.cause()).isEqualTo("The replica at s5 was lost before it became a voter.");
         });
     }
 
-    /** The fear: each attempt to copy to a server whose Raft port is blocked costs the shard its leader. */
+    /** Guards against: each attempt to copy to a server whose Raft port is blocked costs the shard its leader. */
     @Test
     void leavesItToRaftToGiveUpATargetThatDoesNotAnswer() {
         untilCopying();
@@ -87,8 +87,9 @@ class LargeCopyTest {
 
     private OperationAction next(long elapsedMillis) {
         ManagedShard known = Objects.requireNonNull(log.state().shards().get(SHARD));
-        CommittedShardState books = new CommittedShardState(known.record().voters(), known.reservedEpoch(), Set.of());
-        return OperationDriver.next(operation(), books, shard.observe(), elapsedMillis, false, DriverLimits.USUAL);
+        CommittedShardState committed =
+                new CommittedShardState(known.record().voters(), known.reservedEpoch(), Set.of());
+        return OperationDriver.next(operation(), committed, shard.observe(), elapsedMillis, false, DriverLimits.USUAL);
     }
 
     private Operation operation() {

@@ -103,7 +103,7 @@ class OperationTranscriptsTest {
             Files.writeString(Path.of("src/test/resources/operation", name), text);
         } else {
             assertThat(text)
-                    .as("%s; write it anew with -Dringkv.regenerate=true", name)
+                    .as("%s; regenerate it with -Dringkv.regenerate=true", name)
                     .isEqualTo(golden(name));
         }
     }
@@ -121,7 +121,7 @@ class OperationTranscriptsTest {
         private final @Nullable Cancelled cancelled;
         private final @Nullable OperationStep at;
         private final Fault fault;
-        private final Clusters.Log log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+        private final Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(5, 1, 3));
         private final ScriptedShard shard = new ScriptedShard(List.of(2L, 3L, 4L));
         private final List<String> acts = new ArrayList<>();
         private final Set<OperationStep> steps = new TreeSet<>();
@@ -192,7 +192,7 @@ class OperationTranscriptsTest {
                 log.apply(new CancelOperation(operation.number()));
                 return;
             }
-            OperationAction act = OperationDriver.next(operation, books(), seen, elapsedMillis, false, LIMITS);
+            OperationAction act = OperationDriver.next(operation, committed(), seen, elapsedMillis, false, LIMITS);
             if (act instanceof OperationAction.Advance advance) {
                 propose(new AdvanceOperation(operation.number(), operation.changes(), advance.facts()), operation);
             } else if (act instanceof OperationAction.Undo undo) {
@@ -296,19 +296,19 @@ class OperationTranscriptsTest {
         }
 
         private void cleanUp() {
-            for (PendingDeletion cleaning : log.state().operations().cleanings()) {
-                if (shard.clean(cleaning)) {
-                    note("clean " + cleaning.server().value() + " by " + cleaning.epoch());
-                    log.apply(new ConfirmDeletion(SHARD, cleaning.server(), cleaning.epoch()));
+            for (PendingDeletion deletion : log.state().operations().deletions()) {
+                if (shard.clean(deletion)) {
+                    note("clean " + deletion.server().value() + " by " + deletion.epoch());
+                    log.apply(new ConfirmDeletion(SHARD, deletion.server(), deletion.epoch()));
                 }
             }
         }
 
-        private CommittedShardState books() {
+        private CommittedShardState committed() {
             ManagedShard known = Objects.requireNonNull(log.state().shards().get(SHARD));
-            Set<ServerId> cleaning = new TreeSet<>();
-            log.state().operations().cleanings().forEach(wish -> cleaning.add(wish.server()));
-            return new CommittedShardState(known.record().voters(), known.reservedEpoch(), cleaning);
+            Set<ServerId> deletion = new TreeSet<>();
+            log.state().operations().deletions().forEach(proposed -> deletion.add(proposed.server()));
+            return new CommittedShardState(known.record().voters(), known.reservedEpoch(), deletion);
         }
 
         private static String describe(OperationAction.Instruct act) {

@@ -22,7 +22,7 @@ final class ScriptedShard {
 
     long dataBytes;
 
-    /** Nobody is ever caught up. */
+    /** No staged server ever catches up. */
     boolean isSlow;
 
     /** Its replicas differ. */
@@ -39,7 +39,9 @@ final class ScriptedShard {
     /** Their servers live, and say that the replica does not. */
     final Set<Long> failed = new TreeSet<>();
 
-    /** Their servers live, and their replicas say that all is well, but no leader has heard them for long. */
+    /**
+     * Their servers live, and their replicas say that all is well, but no leader has had an answer from them for long.
+     */
     final Set<Long> cutOff = new TreeSet<>();
 
     /** They have all entries and answer their leader, but have not applied them yet. */
@@ -47,23 +49,23 @@ final class ScriptedShard {
     /** Its replica fails as soon as it votes. */
     long frail;
 
-    private final Map<Long, ReportedLedgerState> holdings = new TreeMap<>();
+    private final Map<Long, ReportedLedgerState> ledgerStates = new TreeMap<>();
     private final Map<Long, Long> epochs = new TreeMap<>();
     private long configurationIndex = 10;
 
     ScriptedShard(List<Long> voters) {
         this.voters = voters;
         this.leader = voters.get(0);
-        voters.forEach(voter -> holdings.put(voter, ReportedLedgerState.MEMBER));
+        voters.forEach(voter -> ledgerStates.put(voter, ReportedLedgerState.MEMBER));
     }
 
-    /** What was begun goes on: whoever is caught up becomes a voter. */
+    /** A started change continues: a server that has caught up becomes a voter. */
     void goOn() {
         if (staged != 0 && !isSlow && !dead.contains(staged)) {
             List<Long> larger = new ArrayList<>(voters);
             larger.add(staged);
             change(larger);
-            holdings.put(staged, ReportedLedgerState.MEMBER);
+            ledgerStates.put(staged, ReportedLedgerState.MEMBER);
             if (staged == frail) {
                 failed.add(staged);
             }
@@ -86,7 +88,7 @@ final class ScriptedShard {
 
     /** The server lives and the files of its replica are gone. */
     void lose(long server) {
-        holdings.put(server, ReportedLedgerState.LOST);
+        ledgerStates.put(server, ReportedLedgerState.LOST);
     }
 
     private void change(List<Long> newVoters) {
@@ -130,10 +132,10 @@ final class ScriptedShard {
     }
 
     private boolean prepare(long server, long epoch) {
-        if (epoch <= epochs.getOrDefault(server, 0L) || holdings.get(server) == ReportedLedgerState.MEMBER) {
+        if (epoch <= epochs.getOrDefault(server, 0L) || ledgerStates.get(server) == ReportedLedgerState.MEMBER) {
             return false;
         }
-        holdings.put(server, ReportedLedgerState.PREPARED);
+        ledgerStates.put(server, ReportedLedgerState.PREPARED);
         epochs.put(server, epoch);
         return true;
     }
@@ -173,19 +175,19 @@ final class ScriptedShard {
     }
 
     /** Whether the server has deleted its replica when told so. */
-    boolean clean(PendingDeletion cleaning) {
-        long server = cleaning.server().value();
+    boolean clean(PendingDeletion deletion) {
+        long server = deletion.server().value();
         if (dead.contains(server)) {
             return false;
         }
-        holdings.put(server, ReportedLedgerState.REMOVED);
-        epochs.put(server, cleaning.epoch());
+        ledgerStates.put(server, ReportedLedgerState.REMOVED);
+        epochs.put(server, deletion.epoch());
         return true;
     }
 
     /** Servers that hold a replica. */
     List<Long> holders() {
-        return holdings.entrySet().stream()
+        return ledgerStates.entrySet().stream()
                 .filter(entry -> entry.getValue() == ReportedLedgerState.MEMBER
                         || entry.getValue() == ReportedLedgerState.PREPARED)
                 .map(Map.Entry::getKey)
@@ -196,16 +198,16 @@ final class ScriptedShard {
         SortedMap<ServerId, ReplicaObservation> replicas = new TreeMap<>();
         for (long server = 1; server <= 9; server++) {
             boolean isHeard = !dead.contains(server);
-            ReportedLedgerState holding = holdings.getOrDefault(server, ReportedLedgerState.NOTHING);
-            boolean isOpen =
-                    isHeard && (holding == ReportedLedgerState.MEMBER || holding == ReportedLedgerState.PREPARED);
+            ReportedLedgerState ledgerState = ledgerStates.getOrDefault(server, ReportedLedgerState.NOTHING);
+            boolean isOpen = isHeard
+                    && (ledgerState == ReportedLedgerState.MEMBER || ledgerState == ReportedLedgerState.PREPARED);
             replicas.put(
                     new ServerId(server),
                     new ReplicaObservation(
                             "s" + server,
                             isHeard,
                             gone.contains(server),
-                            holding,
+                            ledgerState,
                             epochs.getOrDefault(server, 0L),
                             isOpen,
                             isOpen && !replaying.contains(server),
@@ -215,7 +217,7 @@ final class ScriptedShard {
     }
 
     private boolean isSilent(long server) {
-        return dead.contains(server) || holdings.get(server) == ReportedLedgerState.LOST;
+        return dead.contains(server) || ledgerStates.get(server) == ReportedLedgerState.LOST;
     }
 
     private @Nullable LeaderObservation observeLeader() {

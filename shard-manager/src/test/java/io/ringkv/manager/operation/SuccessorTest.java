@@ -8,13 +8,15 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** The fear: a server that has just started is made leader, and the shard stands still until it has replayed its log. */
+/**
+ * Guards against: a server that has just started is made leader, and the shard stalls until it has replayed its log.
+ */
 class SuccessorTest {
     private static final ServerId LEADER = new ServerId(2);
     private static final ServerId RESTARTED = new ServerId(3);
     private static final ServerId WELL = new ServerId(4);
     private static final long LONG_MILLIS = DriverLimits.USUAL.stepMillis() - 1;
-    private static final CommittedShardState BOOKS =
+    private static final CommittedShardState COMMITTED =
             new CommittedShardState(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
 
     private final ScriptedShard shard = new ScriptedShard(List.of(2L, 3L, 4L));
@@ -46,8 +48,8 @@ class SuccessorTest {
 
     private OperationAction next(OperationOrder order, long elapsedMillis) {
         return OperationDriver.next(
-                StepTransitions.begin(1, order, BOOKS),
-                BOOKS,
+                StepTransitions.begin(1, order, COMMITTED),
+                COMMITTED,
                 shard.observe(),
                 elapsedMillis,
                 false,

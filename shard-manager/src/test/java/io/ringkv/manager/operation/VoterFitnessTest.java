@@ -86,7 +86,7 @@ class VoterFitnessTest {
         assertThat(drive(OperationKind.MOVE_REPLICA, shard)).isEqualTo(end);
     }
 
-    /** The fear: a wrong replica is copied, and wins against the right ones. */
+    /** Guards against: a wrong replica is copied, and wins against the right ones. */
     @ParameterizedTest
     @CsvSource({
         "MOVE_REPLICA,    to be undone: FAIL",
@@ -113,7 +113,7 @@ class VoterFitnessTest {
         assertThat(drive(order, shard)).isEqualTo("DONE");
     }
 
-    /** A server that cannot mend its replica may say so for ever. */
+    /** A server that cannot repair its replica may say so indefinitely. */
     @Test
     void aVoterThatHasFailedIsNotWaitedForWhereTheOthersAreEnough() {
         ScriptedShard five = new ScriptedShard(List.of(1L, 2L, 3L, 4L, 5L));
@@ -127,7 +127,10 @@ class VoterFitnessTest {
         assertThat(drive(replace(2, 8), three)).isEqualTo("the replica at s1 to serve (a full disk)");
     }
 
-    /** The fear: its server is heard, so it counts as back, and the replacement is given up each time it begins. */
+    /**
+     * Guards against: its server sends heartbeats, so it counts as back, and the replacement is aborted each time it
+     * begins.
+     */
     @Test
     void aVoterThatOnlyTheManagersHearIsReplaced() {
         ScriptedShard three = new ScriptedShard(List.of(1L, 2L, 3L));
@@ -177,18 +180,19 @@ class VoterFitnessTest {
     private static String drive(OperationOrder order, ScriptedShard shard) {
         List<ServerId> voters =
                 new ArrayList<>(shard.voters.stream().map(ServerId::new).toList());
-        Operation operation = StepTransitions.begin(1, order, books(voters, shard.fenceEpoch));
+        Operation operation = StepTransitions.begin(1, order, committed(voters, shard.fenceEpoch));
         String waitsFor = "";
         for (int turn = 0; turn < MOST_TURNS && !operation.status().isOver(); turn++) {
-            CommittedShardState books = books(voters, Math.max(shard.fenceEpoch, operation.epoch()));
-            OperationAction act = OperationDriver.next(operation, books, shard.observe(), 0, false, DriverLimits.USUAL);
+            CommittedShardState committed = committed(voters, Math.max(shard.fenceEpoch, operation.epoch()));
+            OperationAction act =
+                    OperationDriver.next(operation, committed, shard.observe(), 0, false, DriverLimits.USUAL);
             waitsFor = act.waitsFor();
             if (act instanceof OperationAction.Instruct instruct) {
                 shard.obey(operation, instruct);
             } else if (act instanceof OperationAction.Undo undo) {
                 return "to be undone: " + undo.goal();
             } else if (act instanceof OperationAction.Advance advance) {
-                @Nullable Transition transition = StepTransitions.advance(operation, books, advance.facts());
+                @Nullable Transition transition = StepTransitions.advance(operation, committed, advance.facts());
                 operation = Objects.requireNonNull(transition).operation();
                 voters = transition.voters() == null ? voters : transition.voters();
             }
@@ -197,7 +201,7 @@ class VoterFitnessTest {
         return operation.status().isOver() ? operation.status().name() : waitsFor;
     }
 
-    private static CommittedShardState books(List<ServerId> voters, long reservedEpoch) {
+    private static CommittedShardState committed(List<ServerId> voters, long reservedEpoch) {
         return new CommittedShardState(voters, reservedEpoch, Set.of());
     }
 }

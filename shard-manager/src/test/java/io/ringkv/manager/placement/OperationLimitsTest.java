@@ -79,7 +79,9 @@ class OperationLimitsTest {
                 .containsExactly(4);
     }
 
-    /** The fear: operations that a second death has stopped for good keep all other shards from being repaired. */
+    /**
+     * Guards against: operations that a second death has stopped for good keep all other shards from being repaired.
+     */
     @Test
     void doesNotCountWhatWaitsForTheDead() {
         PlacementView view = view(
@@ -109,7 +111,7 @@ class OperationLimitsTest {
                 .containsExactly(3);
     }
 
-    /** The fear: one shard that is lost keeps the whole cluster from being evened out. */
+    /** Guards against: one shard that is lost keeps the whole cluster from being rebalanced. */
     @Test
     void evensOutTheOthersWhileAChangeOfALostShardWaits() {
         PlacementView view = view(

@@ -106,7 +106,7 @@ final class PlannerMeasurements {
         Layout layout = new Layout(view);
         ServersByCount leaders = new ServersByCount();
         for (int server = 0; server < layout.servers(); server++) {
-            if (layout.standing(server) == ServerEligibility.SERVING) {
+            if (layout.eligibility(server) == ServerEligibility.SERVING) {
                 leaders.add(server, layout.led(server));
             }
         }

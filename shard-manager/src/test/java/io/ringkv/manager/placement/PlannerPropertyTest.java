@@ -46,7 +46,7 @@ class PlannerPropertyTest {
         }
     }
 
-    /** Data is evened out for its own sake, and would add moves. */
+    /** Data is rebalanced for its own sake, and would add moves. */
     private static PlacementView withoutLoad(PlacementView view) {
         return new PlacementView(view.servers(), view.shards(), view.replicationFactor(), PlacementTolerances.USUAL);
     }
@@ -107,7 +107,7 @@ class PlannerPropertyTest {
     }
 
     @Test
-    void comesToRestWithEverythingMendedAndEven() {
+    void convergesWithEverythingRepairedAndBalanced() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
             SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
@@ -117,7 +117,7 @@ class PlannerPropertyTest {
 
             cluster.settle();
 
-            checkMended("seed " + seed, cluster);
+            checkRepaired("seed " + seed, cluster);
             checkEven("seed " + seed, cluster);
         }
     }
@@ -136,13 +136,13 @@ class PlannerPropertyTest {
 
             cluster.settle();
 
-            checkMended("seed " + seed, cluster);
+            checkRepaired("seed " + seed, cluster);
             checkEven("seed " + seed, cluster);
         }
     }
 
     @Test
-    void mendsTheLossOfAZoneAndSpreadsAgainWhenItReturns() {
+    void repairsTheLossOfAZoneAndSpreadsAgainWhenItReturns() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);
             List<ServerView> servers = servers(random, 4 + random.nextInt(8), 2 + random.nextInt(4));
@@ -150,7 +150,7 @@ class PlannerPropertyTest {
 
             cluster.killZone("z1");
             cluster.settle();
-            checkMended("seed " + seed, cluster);
+            checkRepaired("seed " + seed, cluster);
             checkEven("seed " + seed, cluster);
 
             servers.stream()
@@ -179,7 +179,7 @@ class PlannerPropertyTest {
 
             cluster.settle();
 
-            checkMended("seed " + seed, cluster);
+            checkRepaired("seed " + seed, cluster);
         }
     }
 
@@ -239,7 +239,7 @@ class PlannerPropertyTest {
         }
     }
 
-    private static void checkMended(String context, SimulatedPlacement cluster) {
+    private static void checkRepaired(String context, SimulatedPlacement cluster) {
         for (Finding finding : PlacementChecker.check(cluster.view())) {
             assertThat(finding.remedy()).as("%s: %s", context, finding).isNull();
         }
@@ -249,15 +249,15 @@ class PlannerPropertyTest {
                     || finding.kind() == FindingKind.DISK_FULL
                     || finding.kind() == FindingKind.UNDER_MAJORITY
                     || finding.sentence().contains("waits until")
-                    || finding.sentence().contains("rest")
-                    || finding.sentence().contains("can lead now");
+                    || finding.sentence().contains("temporarily unavailable")
+                    || finding.sentence().contains("can take over leadership now");
             assertThat(mayRemain)
                     .as("%s: %s, limit %d", context, finding, limit)
                     .isTrue();
         }
     }
 
-    /** If every server may give and take, the counts are those an even first placement would have. */
+    /** If every server may give and take, the counts are those an even the initial placement would have. */
     private static void checkEven(String context, SimulatedPlacement cluster) {
         PlacementView view = cluster.view();
         List<ServerView> staying =
@@ -319,7 +319,7 @@ class PlannerPropertyTest {
 
             cluster.settle();
 
-            checkMended("seed " + seed, cluster);
+            checkRepaired("seed " + seed, cluster);
             checkEven("seed " + seed, cluster);
         }
     }

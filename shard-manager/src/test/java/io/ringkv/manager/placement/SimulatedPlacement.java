@@ -20,9 +20,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster on paper that does what the planner proposes, as a real one would: few operations at a time, each taking its
- * time, completed in any order. Every operation is checked against the hard constraints when it starts, by the plainest
- * reckoning.
+ * A simulated cluster that carries out the planner's proposals like a real one: a few operations at a time, each taking
+ * time, completing in any order. A naive independent check verifies the hard constraints when each operation starts.
  */
 public final class SimulatedPlacement {
 
@@ -53,7 +52,7 @@ public final class SimulatedPlacement {
         view.shards().forEach(shard -> shards.put(shard.shard(), shard));
     }
 
-    /** A cluster as first placement leaves it: one server per zone named, shards of a hundred bytes. */
+    /** A cluster as the initial placement leaves it: one server per zone named, shards of a hundred bytes. */
     public static SimulatedPlacement placed(int replicationFactor, int shards, String... zones) {
         List<ServerView> servers = new ArrayList<>();
         for (String zone : zones) {
@@ -150,7 +149,9 @@ public final class SimulatedPlacement {
         return living.size() * 2 > shard.voters().size() ? living.get(random.nextInt(living.size())) : null;
     }
 
-    /** Lets operations start and end in any order within the limits, until nothing is under way and nothing proposed. */
+    /**
+     * Lets operations start and end in any order within the limits, until nothing is in progress and nothing proposed.
+     */
     public void settle() {
         int steps = 0;
         while (step()) {

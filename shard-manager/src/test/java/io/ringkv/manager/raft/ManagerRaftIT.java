@@ -76,7 +76,7 @@ class ManagerRaftIT {
         assertThat(stateAfterRestart()).isEqualTo(before);
     }
 
-    /** The fear: it begins with an empty state, is elected, and the cluster is gone from the books. */
+    /** Guards against: it starts with an empty state and is elected, and the cluster's replicated state is lost. */
     @Test
     void refusesToStartWhenTheLogBeginsAboveTheOnlySnapshotThatCanBeRead() throws Exception {
         ClusterState unused = fill(120);
@@ -105,14 +105,14 @@ class ManagerRaftIT {
                         refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.DATA_DIRECTORY_UNREADABLE));
         assertThat(failure)
                 .hasMessageContaining(log().path().toString())
-                .hasMessageContaining("start one with an empty directory and --join");
+                .hasMessageContaining("start a new one with an empty data directory and --join");
     }
 
     private GroupDirectory log() {
         return GroupDirectory.of(directory.resolve("raft"), GROUP);
     }
 
-    /** The fear: a disk that was full for a moment ends one manager after the other. */
+    /** Guards against: a disk that was full for a moment ends one manager after the other. */
     @Test
     void goesOnWhenASnapshotCannotBeWritten() throws Exception {
         Path inTheWay = directory.resolve("raft").resolve("manager-snapshot.new");
@@ -124,7 +124,10 @@ class ManagerRaftIT {
         assertThat(stateAfterRestart()).isEqualTo(before);
     }
 
-    /** The fear: it raises its term, takes what it had acknowledged for removed by a later leader, and votes without it. */
+    /**
+     * Guards against: it raises its term, takes what it had acknowledged for removed by a later leader, and votes
+     * without it.
+     */
     @Test
     void missesTheEndOfItsLogAlsoWhenAVoteMayHaveBeenLost() throws Exception {
         ClusterState unused = fill(5);
@@ -137,7 +140,7 @@ class ManagerRaftIT {
         }
     }
 
-    /** As if the disk had lost the last entry, which nobody had called committed yet. */
+    /** As if the disk had lost the last entry, which was not known to be committed yet. */
     private void acknowledgeOneMore() throws IOException {
         long term = log().term();
         LogPosition last = Objects.requireNonNull(log().last());
@@ -158,7 +161,10 @@ class ManagerRaftIT {
         assertThat(log().acknowledgedEnd()).isEqualTo(last.index() + 1);
     }
 
-    /** The fear: a manager that was only being let in raises its term above the leader's, who cannot reach it any more. */
+    /**
+     * Guards against: a manager that was only being added raises its term above the leader's, who cannot reach it any
+     * more.
+     */
     @Test
     void isNoVoterByALogThatNamesOnlyOthers() throws Exception {
         ClusterState unused = fill(5);
@@ -177,7 +183,7 @@ class ManagerRaftIT {
     void voidsADecisionOfAnotherTerm() throws Exception {
         try (ManagerRaft raft = startNew()) {
             long term = awaitLeader(raft);
-            apply(raft, new CreateCluster(Clusters.founding(3, 6, 3)), 0);
+            apply(raft, new CreateCluster(Clusters.bootstrapRecord(3, 6, 3)), 0);
             apply(raft, Clusters.register(1), 0);
 
             apply(raft, new MarkServer(Clusters.server(1), ServerState.JOINING, ServerState.ACTIVE), term + 1);
@@ -192,7 +198,7 @@ class ManagerRaftIT {
     void stopsActingAndSaysWhyAtAnEntryItDoesNotKnow() throws Exception {
         try (ManagerRaft raft = startNew()) {
             long unused = awaitLeader(raft);
-            apply(raft, new CreateCluster(Clusters.founding(3, 6, 3)), 0);
+            apply(raft, new CreateCluster(Clusters.bootstrapRecord(3, 6, 3)), 0);
             byte[] unknown = ManagerEntry.newBuilder().setFormat(99).build().toByteArray();
 
             assertThat(raft.proposeBytes(unknown).toCompletableFuture())
@@ -209,7 +215,10 @@ class ManagerRaftIT {
         }
     }
 
-    /** The fear: the force is tried again, succeeds because the system has dropped the pages, and a decision is on no disk. */
+    /**
+     * Guards against: the force is tried again, succeeds because the system has dropped the pages, and a decision is on
+     * no disk.
+     */
     @Test
     void endsTheProcessWhenItsLogCannotBeWritten() throws Exception {
         try (ManagerRaft raft = startNew()) {
@@ -243,7 +252,7 @@ class ManagerRaftIT {
     private ClusterState fill(int entries) throws Exception {
         try (ManagerRaft raft = startNew()) {
             long term = awaitLeader(raft);
-            apply(raft, new CreateCluster(Clusters.founding(3, 6, 3)), 0);
+            apply(raft, new CreateCluster(Clusters.bootstrapRecord(3, 6, 3)), 0);
             apply(raft, Clusters.register(1), 0);
             ServerState[] states = {ServerState.JOINING, ServerState.ACTIVE, ServerState.DOWN, ServerState.ACTIVE};
             for (int i = 0; i < entries; i++) {

@@ -68,7 +68,10 @@ public final class ClusterInvariants {
         }
     }
 
-    /** One member more or less per entry at most, never none, and only by a change that was in the books before. */
+    /**
+     * One member more or less per entry at most, never none, and only by a change that was in the replicated state
+     * before.
+     */
     private static void checkManagers(String context, ManagerRoster before, ManagerRoster after) {
         Set<ManagerId> came = new TreeSet<>(after.memberIds());
         came.removeAll(before.memberIds());
@@ -80,7 +83,7 @@ public final class ClusterInvariants {
         }
         assertThat(came.size() + went.size()).as("%s: one at a time", context).isEqualTo(1);
         assertThat(after.members()).as(context).isNotEmpty();
-        ManagerChange change = Objects.requireNonNull(before.change(), context + ": in the books");
+        ManagerChange change = Objects.requireNonNull(before.change(), context + ": in the roster");
         assertThat(came.isEmpty() ? went : came)
                 .as(context)
                 .containsExactly(change.manager().id());
@@ -99,11 +102,11 @@ public final class ClusterInvariants {
         for (Operation operation : operations.running().values()) {
             checkEpochs(context, before, after, operation);
         }
-        for (PendingDeletion cleaning : operations.cleanings()) {
-            ManagedShard shard = Objects.requireNonNull(after.shards().get(cleaning.shard()));
+        for (PendingDeletion deletion : operations.deletions()) {
+            ManagedShard shard = Objects.requireNonNull(after.shards().get(deletion.shard()));
             assertThat(shard.record().voters())
-                    .as("%s: no voter is to be deleted: %s", context, cleaning)
-                    .doesNotContain(cleaning.server());
+                    .as("%s: no voter is to be deleted: %s", context, deletion)
+                    .doesNotContain(deletion.server());
         }
         before.shards().forEach((id, older) -> {
             ManagedShard newer = Objects.requireNonNull(after.shards().get(id));
@@ -157,7 +160,7 @@ public final class ClusterInvariants {
         before.servers().forEach((id, older) -> {
             RegisteredServer newer = Objects.requireNonNull(after.servers().get(id));
             if (!older.isPresent()) {
-                assertThat(newer).as("%s: removed for ever", context).isEqualTo(older);
+                assertThat(newer).as("%s: removed permanently", context).isEqualTo(older);
             }
             assertThat(newer.record().raftAddress())
                     .as("%s: Raft address of %s", context, id)

@@ -1,7 +1,7 @@
 package io.ringkv.manager.state;
 
 import static io.ringkv.manager.state.Clusters.addresses;
-import static io.ringkv.manager.state.Clusters.founding;
+import static io.ringkv.manager.state.Clusters.bootstrapRecord;
 import static io.ringkv.manager.state.Clusters.place;
 import static io.ringkv.manager.state.Clusters.register;
 import static io.ringkv.manager.state.Clusters.server;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class ClusterMachineTest {
 
-    private static final BootstrapRecord FOUNDING = founding(3, 6, 3);
+    private static final BootstrapRecord BOOTSTRAP_RECORD = bootstrapRecord(3, 6, 3);
 
     private final Clusters.Log log = new Clusters.Log();
 
@@ -36,8 +36,8 @@ class ClusterMachineTest {
 
         @Test
         void makesTheClusterOnce() {
-            Applied first = log.apply(new CreateCluster(FOUNDING));
-            Applied second = log.apply(new CreateCluster(FOUNDING));
+            Applied first = log.apply(new CreateCluster(BOOTSTRAP_RECORD));
+            Applied second = log.apply(new CreateCluster(BOOTSTRAP_RECORD));
 
             assertThat(first.events()).hasSize(1);
             assertThat(first.state().ringEpoch()).isEqualTo(1);
@@ -48,18 +48,21 @@ class ClusterMachineTest {
 
         @Test
         void refusesAnotherClusterInTheSameLog() {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
             BootstrapRecord other = new BootstrapRecord(
-                    new ClusterId(new UUID(1, 1)), FOUNDING.managerGroup(), FOUNDING.managers(), FOUNDING.settings());
+                    new ClusterId(new UUID(1, 1)),
+                    BOOTSTRAP_RECORD.managerGroup(),
+                    BOOTSTRAP_RECORD.managers(),
+                    BOOTSTRAP_RECORD.settings());
 
             assertRefused(log.apply(new CreateCluster(other)), ErrorCode.ALREADY_BOOTSTRAPPED);
-            assertThat(log.state().requireFounding()).isEqualTo(FOUNDING);
+            assertThat(log.state().requireBootstrapRecord()).isEqualTo(BOOTSTRAP_RECORD);
         }
 
         @Test
         void comesBeforeEverythingElse() {
             assertRefused(log.apply(register(1)), ErrorCode.NOT_BOOTSTRAPPED);
-            assertRefused(log.apply(place(FOUNDING.settings())), ErrorCode.NOT_BOOTSTRAPPED);
+            assertRefused(log.apply(place(BOOTSTRAP_RECORD.settings())), ErrorCode.NOT_BOOTSTRAPPED);
         }
 
         @ParameterizedTest
@@ -80,10 +83,10 @@ class ClusterMachineTest {
         @Test
         void refusesAnEvenNumberOfManagers() {
             assertThatThrownBy(() -> new BootstrapRecord(
-                            FOUNDING.cluster(),
-                            FOUNDING.managerGroup(),
-                            FOUNDING.managers().subList(0, 2),
-                            FOUNDING.settings()))
+                            BOOTSTRAP_RECORD.cluster(),
+                            BOOTSTRAP_RECORD.managerGroup(),
+                            BOOTSTRAP_RECORD.managers().subList(0, 2),
+                            BOOTSTRAP_RECORD.settings()))
                     .hasMessageContaining("managers: 2 (expected: 1, 3 or 5)");
         }
     }
@@ -93,7 +96,7 @@ class ClusterMachineTest {
 
         @Test
         void givesFreeLabelsInOrder() {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
             log.apply(new RegisterServer(server(1), "s2", addresses(1), "", "1.0", 1));
             log.apply(register(2));
             log.apply(register(3));
@@ -106,7 +109,7 @@ class ClusterMachineTest {
 
         @Test
         void refusesALabelThatIsTaken() {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
             log.apply(register(1));
 
             Applied applied = log.apply(new RegisterServer(server(2), "s1", addresses(2), "", "1.0", 1));
@@ -117,7 +120,7 @@ class ClusterMachineTest {
 
         @Test
         void changesNothingWhenAServerComesAgainAsItWas() {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
             ClusterState before = log.apply(register(1)).state();
 
             assertThat(log.apply(register(1)).state()).isEqualTo(before);
@@ -125,7 +128,7 @@ class ClusterMachineTest {
 
         @Test
         void recordsANewVersionWithoutPublishingIt() {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
             long epoch = log.apply(register(1)).state().ringEpoch();
 
             Applied applied = log.apply(new RegisterServer(server(1), "", addresses(1), "", "1.1", 2));
@@ -137,7 +140,7 @@ class ClusterMachineTest {
 
         @Test
         void publishesANewZoneAndLabelAndKeepsTheState() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
             long epoch = log.state().ringEpoch();
 
             log.apply(new RegisterServer(server(1), "front", addresses(1), "east", "1.0", 1));
@@ -150,7 +153,7 @@ class ClusterMachineTest {
 
         @Test
         void refusesAChangedAddress() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
 
             Applied applied = log.apply(new RegisterServer(server(1), "", addresses(9), "", "1.0", 1));
 
@@ -160,7 +163,7 @@ class ClusterMachineTest {
 
         @Test
         void letsTheHttpAddressMove() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
             ServerAddresses moved = new ServerAddresses("server1:1", "server1:2", "server1:3", "");
 
             log.apply(new RegisterServer(server(1), "", moved, "", "1.0", 1));
@@ -191,7 +194,7 @@ class ClusterMachineTest {
             "JOINING, DRAINING, false"
         })
         void allowsOnlyWhatSilenceCanMean(ServerState from, ServerState to, boolean allowed) {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
             log.apply(register(1));
             if (from != ServerState.JOINING) {
                 log.apply(new MarkServer(server(1), ServerState.JOINING, from));
@@ -205,7 +208,7 @@ class ClusterMachineTest {
 
         @Test
         void isVoidWhenTheStateIsNoLongerTheExpectedOne() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
             log.apply(new MarkServer(server(1), ServerState.ACTIVE, ServerState.DOWN));
 
             assertRefused(
@@ -215,7 +218,7 @@ class ClusterMachineTest {
 
         @Test
         void isVoidWhenLeadershipChangedHandsBeforeItWasLogged() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
 
             Applied applied =
                     log.apply(new MarkServer(server(1), ServerState.ACTIVE, ServerState.DOWN), Clusters.Log.TERM - 1);
@@ -226,7 +229,7 @@ class ClusterMachineTest {
 
         @Test
         void refusesUnknownServers() {
-            log.apply(new CreateCluster(FOUNDING));
+            log.apply(new CreateCluster(BOOTSTRAP_RECORD));
 
             assertRefused(
                     log.apply(new MarkServer(server(9), ServerState.ACTIVE, ServerState.DOWN)),
@@ -239,19 +242,19 @@ class ClusterMachineTest {
 
         @Test
         void isMadeOnce() {
-            log.placed(FOUNDING);
+            log.placed(BOOTSTRAP_RECORD);
 
             assertThat(log.state().shards()).hasSize(6);
             assertThat(log.state().shardMap().isComplete()).isTrue();
-            assertRefused(log.apply(place(FOUNDING.settings())), ErrorCode.CONDITION_FAILED);
+            assertRefused(log.apply(place(BOOTSTRAP_RECORD.settings())), ErrorCode.CONDITION_FAILED);
         }
 
         @Test
         void refusesVotersThatAreNotActive() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
             log.apply(new MarkServer(server(1), ServerState.ACTIVE, ServerState.DOWN));
 
-            Applied applied = log.apply(place(FOUNDING.settings()));
+            Applied applied = log.apply(place(BOOTSTRAP_RECORD.settings()));
 
             assertRefused(applied, ErrorCode.INVALID_ARGUMENT);
             assertThat(applied.refusal())
@@ -262,7 +265,7 @@ class ClusterMachineTest {
 
         @Test
         void refusesAWrongNumberOfShardsOrVoters() {
-            log.withActiveServers(FOUNDING);
+            log.withActiveServers(BOOTSTRAP_RECORD);
 
             assertRefused(log.apply(place(new ClusterSettings(3, 5, 3))), ErrorCode.INVALID_ARGUMENT);
             assertRefused(log.apply(place(new ClusterSettings(3, 6, 2))), ErrorCode.INVALID_ARGUMENT);
@@ -271,7 +274,7 @@ class ClusterMachineTest {
 
         @Test
         void refusesAGapInTheRing() {
-            log.withActiveServers(founding(3, 2, 3));
+            log.withActiveServers(bootstrapRecord(3, 2, 3));
             ManagedShard half = place(new ClusterSettings(3, 2, 3)).shards().get(0);
             ManagedShard quarter = place(new ClusterSettings(3, 4, 3)).shards().get(3);
             ManagedShard renumbered = Clusters.shard(
@@ -283,13 +286,13 @@ class ClusterMachineTest {
             assertThat(applied.refusal())
                     .extracting(Refusal::sentence)
                     .asString()
-                    .contains("cover the ring once");
+                    .contains("cover the ring exactly once");
         }
 
         @Test
         void refusesALevelThatAVoterCannotApply() {
-            log.withActiveServers(FOUNDING);
-            List<ManagedShard> higher = place(FOUNDING.settings()).shards().stream()
+            log.withActiveServers(BOOTSTRAP_RECORD);
+            List<ManagedShard> higher = place(BOOTSTRAP_RECORD.settings()).shards().stream()
                     .map(shard -> ManagedShard.of(shard.record(), shard.lineage(), 2, false))
                     .toList();
 
@@ -302,7 +305,7 @@ class ClusterMachineTest {
 
         @Test
         void keepsTheRingEpochBecauseNothingPublishedChanges() {
-            log.placed(FOUNDING);
+            log.placed(BOOTSTRAP_RECORD);
             long epoch = log.state().ringEpoch();
 
             Applied applied = log.apply(new SettleLeaders(List.of(new ShardId(2), new ShardId(1))));
@@ -315,7 +318,7 @@ class ClusterMachineTest {
 
         @Test
         void passesOverWhatIsSettled() {
-            log.placed(FOUNDING);
+            log.placed(BOOTSTRAP_RECORD);
             log.apply(new SettleLeaders(List.of(new ShardId(1))));
 
             assertThat(log.apply(new SettleLeaders(List.of(new ShardId(1)))).events())
@@ -326,7 +329,7 @@ class ClusterMachineTest {
 
     @Test
     void keepsABoundedHistoryInOrder() {
-        log.withActiveServers(FOUNDING);
+        log.withActiveServers(BOOTSTRAP_RECORD);
         for (int i = 0; i < History.KEPT; i++) {
             log.apply(new MarkServer(server(1), ServerState.ACTIVE, ServerState.DOWN));
             log.apply(new MarkServer(server(1), ServerState.DOWN, ServerState.ACTIVE));

@@ -49,7 +49,7 @@ public final class Clusters {
                 "manager" + number + ":3");
     }
 
-    public static BootstrapRecord founding(int expectedServers, int shards, int replicationFactor) {
+    public static BootstrapRecord bootstrapRecord(int expectedServers, int shards, int replicationFactor) {
         return new BootstrapRecord(
                 CLUSTER,
                 new GroupId(new UUID(8, 8)),
@@ -151,9 +151,9 @@ public final class Clusters {
         }
 
         /** Creates the cluster and brings its servers to ACTIVE. */
-        public Log withActiveServers(BootstrapRecord founding) {
-            apply(new CreateCluster(founding));
-            for (int number = 1; number <= founding.settings().expectedServers(); number++) {
+        public Log withActiveServers(BootstrapRecord bootstrapRecord) {
+            apply(new CreateCluster(bootstrapRecord));
+            for (int number = 1; number <= bootstrapRecord.settings().expectedServers(); number++) {
                 apply(register(number));
                 apply(new MarkServer(server(number), ServerState.JOINING, ServerState.ACTIVE));
             }
@@ -161,9 +161,9 @@ public final class Clusters {
         }
 
         /** The same, and places its shards. */
-        public Log placed(BootstrapRecord founding) {
-            withActiveServers(founding);
-            apply(place(founding.settings()));
+        public Log placed(BootstrapRecord bootstrapRecord) {
+            withActiveServers(bootstrapRecord);
+            apply(place(bootstrapRecord.settings()));
             return this;
         }
 

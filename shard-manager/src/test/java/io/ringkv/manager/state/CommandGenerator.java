@@ -55,7 +55,7 @@ public final class CommandGenerator {
             return operations.next(state);
         }
         return switch (random.nextInt(state.isPlaced() ? 20 : state.exists() ? 11 : 2)) {
-            case 0 -> new CreateCluster(Clusters.founding(3, 4, 3));
+            case 0 -> new CreateCluster(Clusters.bootstrapRecord(3, 4, 3));
             case 1, 2, 3 -> register();
             case 4 -> place(state);
             case 5 -> settle();
@@ -121,7 +121,7 @@ public final class CommandGenerator {
         if (servers.size() < 3) {
             return new PlaceShards(List.of());
         }
-        ClusterSettings settings = state.requireFounding().settings();
+        ClusterSettings settings = state.requireBootstrapRecord().settings();
         int factor = Math.min(state.replicationFactor(), servers.size());
         List<ManagedShard> shards = new ArrayList<>();
         for (ManagedShard shard : Clusters.place(settings).shards()) {

@@ -20,7 +20,7 @@ class HistoryTest {
 
     @Test
     void everyEpochThatIsKeptLooksAsItDid() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         remember();
 
         goOn(History.KEPT + 500);
@@ -42,7 +42,7 @@ class HistoryTest {
 
     @Test
     void whatIsForgottenStaysInTheSnapshot() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         goOn(History.KEPT + 3);
         StateSnapshot snapshot = new StateSnapshot(3, 20, log.state());
 
@@ -52,7 +52,7 @@ class HistoryTest {
     @Test
     void nothingIsKnownOfTheTimeBeforeTheCluster() {
         assertThat(log.state().history().at(0)).isNull();
-        log.placed(Clusters.founding(3, 3, 3));
+        log.placed(Clusters.bootstrapRecord(3, 3, 3));
 
         assertThat(Objects.requireNonNull(log.state().history().at(0)).exists()).isFalse();
         assertThat(Objects.requireNonNull(log.state().history().at(1)).servers())

@@ -56,7 +56,7 @@ final class OperationCommandGenerator {
                         random.nextInt(6) == 0 ? operation.epoch() + random.nextInt(5) : 0);
             case 31 -> new CancelOperation(operation.number() + random.nextInt(2));
             case 32, 33 -> new PauseOperations(random.nextInt(3) == 0);
-            case 34 -> orderCleaning(state);
+            case 34 -> orderDeletion(state);
             default -> confirm(state);
         };
     }
@@ -107,7 +107,7 @@ final class OperationCommandGenerator {
         return voters.isEmpty() ? null : new VoterConfiguration(voters, 1, random.nextInt(1_000));
     }
 
-    private OrderDeletion orderCleaning(ClusterState state) {
+    private OrderDeletion orderDeletion(ClusterState state) {
         ShardId shard = shard(state);
         List<ServerId> voters =
                 Objects.requireNonNull(state.shards().get(shard)).record().voters();
@@ -116,13 +116,13 @@ final class OperationCommandGenerator {
     }
 
     private ClusterCommand confirm(ClusterState state) {
-        List<PendingDeletion> cleanings = state.operations().cleanings();
-        if (cleanings.isEmpty()) {
+        List<PendingDeletion> deletions = state.operations().deletions();
+        if (deletions.isEmpty()) {
             return new PauseOperations(false);
         }
-        PendingDeletion cleaning = cleanings.get(random.nextInt(cleanings.size()));
+        PendingDeletion deletion = deletions.get(random.nextInt(deletions.size()));
         return new ConfirmDeletion(
-                cleaning.shard(), cleaning.server(), cleaning.epoch() - (random.nextInt(8) == 0 ? 1 : 0));
+                deletion.shard(), deletion.server(), deletion.epoch() - (random.nextInt(8) == 0 ? 1 : 0));
     }
 
     private ShardId shard(ClusterState state) {

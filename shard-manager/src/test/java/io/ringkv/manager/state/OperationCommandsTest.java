@@ -34,7 +34,7 @@ class OperationCommandsTest {
 
     private static final ShardId SHARD = new ShardId(1);
 
-    private final Clusters.Log log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+    private final Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(5, 1, 3));
 
     @Test
     void movesByAddingFirst() {
@@ -66,7 +66,7 @@ class OperationCommandsTest {
                         "PREPARE 3",
                         "ADD 3",
                         "DONE [3, 4, 5] by 3");
-        assertThat(log.state().operations().cleaning(SHARD, Clusters.server(2)))
+        assertThat(log.state().operations().deletion(SHARD, Clusters.server(2)))
                 .as("waits for the dead to return")
                 .isNotNull();
     }
@@ -112,7 +112,7 @@ class OperationCommandsTest {
             advanceTo(OperationStep.PREPARE);
             undo(UndoGoal.RETRY, 0);
             advanceTo(OperationStep.CLEAN);
-            confirmCleaning(5);
+            confirmDeletion(5);
             advance(null);
         }
         assertThat(last().status()).isEqualTo(OperationStatus.FAILED);
@@ -207,8 +207,8 @@ class OperationCommandsTest {
         undo(UndoGoal.RETRY, 0);
         advanceTo(OperationStep.UNDO_SETTLE);
         advance(Clusters.configuration(9, 3, 4));
-        assertThat(log.state().operations().cleanings()).hasSize(2);
-        confirmCleaning(5);
+        assertThat(log.state().operations().deletions()).hasSize(2);
+        confirmDeletion(5);
         advance(null);
 
         assertThat(walk()).containsExactly("FENCE_ADD 6", "PREPARE 6", "ADD 6", "DONE [3, 4, 5] by 6");
@@ -255,7 +255,7 @@ class OperationCommandsTest {
     }
 
     @Test
-    void ordersTheDeletionOfAReplicaOnlyWhereNobodyNeedsIt() {
+    void ordersTheDeletionOnlyOfAnUnneededReplica() {
         VoterConfiguration present = Clusters.configuration(5, 2, 3, 4);
         assertThat(refusalOf(new OrderDeletion(SHARD, Clusters.server(2), present, 0, false)))
                 .isEqualTo(ErrorCode.CONDITION_FAILED);
@@ -265,13 +265,13 @@ class OperationCommandsTest {
 
         log.apply(new OrderDeletion(SHARD, Clusters.server(5), present, 7, false));
 
-        PendingDeletion cleaning =
-                Objects.requireNonNull(log.state().operations().cleaning(SHARD, Clusters.server(5)));
-        assertThat(cleaning.epoch()).isEqualTo(8);
+        PendingDeletion deletion =
+                Objects.requireNonNull(log.state().operations().deletion(SHARD, Clusters.server(5)));
+        assertThat(deletion.epoch()).isEqualTo(8);
         log.apply(new ConfirmDeletion(SHARD, Clusters.server(5), 7));
-        assertThat(log.state().operations().cleanings()).hasSize(1);
+        assertThat(log.state().operations().deletions()).hasSize(1);
         log.apply(new ConfirmDeletion(SHARD, Clusters.server(5), 8));
-        assertThat(log.state().operations().cleanings()).isEmpty();
+        assertThat(log.state().operations().deletions()).isEmpty();
     }
 
     private void start(OperationKind kind, int source, int target) {
@@ -312,10 +312,10 @@ class OperationCommandsTest {
         log.apply(new UndoOperation(running().number(), running().changes(), goal, "because", epochSeen));
     }
 
-    private void confirmCleaning(int server) {
-        PendingDeletion cleaning =
-                Objects.requireNonNull(log.state().operations().cleaning(SHARD, Clusters.server(server)));
-        log.apply(new ConfirmDeletion(SHARD, cleaning.server(), cleaning.epoch()));
+    private void confirmDeletion(int server) {
+        PendingDeletion deletion =
+                Objects.requireNonNull(log.state().operations().deletion(SHARD, Clusters.server(server)));
+        log.apply(new ConfirmDeletion(SHARD, deletion.server(), deletion.epoch()));
     }
 
     /** Advances as if every step worked and nothing unexpected showed. */
@@ -349,8 +349,8 @@ class OperationCommandsTest {
                 if (recorded.event() instanceof ReplicasChanged replicas) {
                     changed += " " + numbers(replicas.voters()) + " by " + replicas.replicaEpoch();
                 } else if (recorded.event() instanceof DeletionOrdered ordered) {
-                    changed += " clean " + ordered.cleaning().server().value() + " by "
-                            + ordered.cleaning().epoch();
+                    changed += " clean " + ordered.deletion().server().value() + " by "
+                            + ordered.deletion().epoch();
                 }
             }
         }

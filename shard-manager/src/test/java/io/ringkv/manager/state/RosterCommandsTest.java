@@ -17,10 +17,10 @@ import org.junit.jupiter.api.Test;
 
 class RosterCommandsTest {
 
-    private final Clusters.Log log = new Clusters.Log().withActiveServers(Clusters.founding(3, 6, 3));
+    private final Clusters.Log log = new Clusters.Log().withActiveServers(Clusters.bootstrapRecord(3, 6, 3));
 
     @Test
-    void beginsWithTheFounders() {
+    void beginsWithTheInitialMembers() {
         assertThat(roster().members()).extracting(ManagerRecord::label).containsExactly("m1", "m2", "m3");
         assertThat(roster().wanted()).isEqualTo(3);
         assertThat(log.state().shardMap().managers()).isEqualTo(roster().members());
@@ -85,7 +85,7 @@ class RosterCommandsTest {
     }
 
     @Test
-    void refusesStrangersTheLastMemberAndTooMany() {
+    void refusesUnknownManagersTheLastMemberAndTooMany() {
         assertThat(log.apply(change(7, true, true)).refusal())
                 .satisfies(refusal -> assertThat(refusal.code()).isEqualTo(ErrorCode.MANAGER_NOT_FOUND));
         remove(1);
@@ -126,7 +126,10 @@ class RosterCommandsTest {
         assertThat(Objects.requireNonNull(roster().change()).number()).isEqualTo(2);
     }
 
-    /** The fear: an operator makes up for one that has died, and from then on the others that died are not replaced. */
+    /**
+     * Guards against: an operator makes up for one that has died, and from then on the others that died are not
+     * replaced.
+     */
     @Test
     void wantsNoFewerMembersThanBeforeWhenOneIsAdded() {
         begin(1, false, false);

@@ -24,7 +24,7 @@ class ServerLifeTest {
 
     @Test
     void aServerThatIsEmptiedSaysSoAndCanBeKeptAfterAll() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
 
         assertChanged(new DrainServer(Clusters.server(2), true));
         assertThat(log.registered(2).record().state()).isEqualTo(ServerState.DRAINING);
@@ -36,8 +36,8 @@ class ServerLifeTest {
     }
 
     @Test
-    void theWishToEmptyAServerOutlivesItsSilenceAndItsRestart() {
-        log.placed(Clusters.founding(4, 4, 3));
+    void aDrainSurvivesTheDowntimeAndRestartOfItsServer() {
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         assertChanged(new DrainServer(Clusters.server(2), true));
 
         assertChanged(new MarkServer(Clusters.server(2), ServerState.DRAINING, ServerState.DOWN));
@@ -53,7 +53,7 @@ class ServerLifeTest {
 
     @Test
     void aServerThatIsDownCanBeMarkedForEmptying() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         down(2);
 
         assertChanged(new DrainServer(Clusters.server(2), true));
@@ -64,7 +64,7 @@ class ServerLifeTest {
 
     @Test
     void refusesToEmptyAServerWithoutWhichTheOthersAreTooFew() {
-        log.placed(Clusters.founding(3, 3, 3));
+        log.placed(Clusters.bootstrapRecord(3, 3, 3));
 
         assertRefused(
                 new DrainServer(Clusters.server(2), true),
@@ -74,7 +74,7 @@ class ServerLifeTest {
 
     @Test
     void serversThatAreDownOrEmptiedThemselvesDoNotCountAsUsable() {
-        log.placed(Clusters.founding(5, 3, 3));
+        log.placed(Clusters.bootstrapRecord(5, 3, 3));
         down(1);
         assertChanged(new DrainServer(Clusters.server(2), true));
 
@@ -83,7 +83,7 @@ class ServerLifeTest {
 
     @Test
     void aServerWithReplicasIsNotRemoved() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
 
         assertRefused(
                 new RemoveServer(Clusters.server(2), false),
@@ -97,11 +97,11 @@ class ServerLifeTest {
 
     @Test
     void aServerThatIsDownIsRemovedByForceWhenItsShardsKeepTheirMajority() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         down(2);
 
         assertThat(refusal(new RemoveServer(Clusters.server(2), false)).advice())
-                .contains("--force: no acknowledged write is lost");
+                .contains("--force no acknowledged write is lost");
         assertChanged(new RemoveServer(Clusters.server(2), true));
 
         assertThat(log.registered(2).record().state()).isEqualTo(ServerState.REMOVED);
@@ -112,21 +112,21 @@ class ServerLifeTest {
 
     @Test
     void noForceTakesTheMajorityOfAShard() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         down(2);
         down(3);
 
         Refusal refusal = refusal(new RemoveServer(Clusters.server(2), true));
 
         assertThat(refusal.code()).isEqualTo(ErrorCode.SAFETY_REFUSED);
-        assertThat(refusal.sentence()).contains("2 shards (1, 4) would have no majority of voters for ever");
+        assertThat(refusal.sentence()).contains("2 shards (1, 4) would permanently have no majority of voters");
         assertThat(refusal(new RemoveServer(Clusters.server(2), false)).advice())
                 .isEqualTo("Bring it back: 2 of these shards have no majority without it.");
     }
 
     @Test
-    void anEmptyServerIsRemovedForEver() {
-        log.placed(Clusters.founding(3, 3, 3));
+    void anEmptyServerIsRemovedPermanently() {
+        log.placed(Clusters.bootstrapRecord(3, 3, 3));
         join(4);
         assertChanged(new DrainServer(Clusters.server(4), true));
 
@@ -148,14 +148,14 @@ class ServerLifeTest {
 
     @Test
     void theLastSpareIsNotRemovedWhenRepairNeedsIt() {
-        log.withActiveServers(Clusters.founding(3, 3, 3));
+        log.withActiveServers(Clusters.bootstrapRecord(3, 3, 3));
 
         assertRefused(new RemoveServer(Clusters.server(3), false), ErrorCode.SAFETY_REFUSED, "2 usable servers");
     }
 
     @Test
     void maintenanceEndsByCommandOrByItsOwnNumber() {
-        log.placed(Clusters.founding(3, 3, 3));
+        log.placed(Clusters.bootstrapRecord(3, 3, 3));
         assertChanged(new MaintainServer(Clusters.server(1), 60_000));
         Maintenance first = Objects.requireNonNull(log.registered(1).maintenance());
         long ringEpoch = log.state().ringEpoch();
@@ -172,7 +172,7 @@ class ServerLifeTest {
 
     @Test
     void countedTimeOfAMaintenanceOnlyFalls() {
-        log.placed(Clusters.founding(3, 3, 3));
+        log.placed(Clusters.bootstrapRecord(3, 3, 3));
         assertChanged(new MaintainServer(Clusters.server(1), 60_000));
         Maintenance mark = Objects.requireNonNull(log.registered(1).maintenance());
 
@@ -192,8 +192,8 @@ class ServerLifeTest {
     }
 
     @Test
-    void theReplicationFactorIsAWishThatServersMustBeAbleToFulfil() {
-        log.placed(Clusters.founding(4, 4, 3));
+    void theReplicationFactorNeedsEnoughUsableServers() {
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
 
         assertNothing(new SetReplicationFactor(3));
         assertRefused(
@@ -213,17 +213,17 @@ class ServerLifeTest {
 
     @Test
     void firstPlacementFollowsTheFactorThatWasSetMeanwhile() {
-        BootstrapRecord founding = Clusters.founding(3, 3, 3);
-        log.withActiveServers(founding);
+        BootstrapRecord bootstrapRecord = Clusters.bootstrapRecord(3, 3, 3);
+        log.withActiveServers(bootstrapRecord);
         assertChanged(new SetReplicationFactor(1));
 
-        assertRefused(Clusters.place(founding.settings()), ErrorCode.INVALID_ARGUMENT, "has 3 voters");
+        assertRefused(Clusters.place(bootstrapRecord.settings()), ErrorCode.INVALID_ARGUMENT, "has 3 voters");
         assertChanged(Clusters.place(new ClusterSettings(3, 3, 1)));
     }
 
     @Test
     void aPlanForAnotherRingEpochChangesNothing() {
-        log.placed(Clusters.founding(4, 4, 3));
+        log.placed(Clusters.bootstrapRecord(4, 4, 3));
         long ringEpoch = log.state().ringEpoch();
         DrainServer drain = new DrainServer(Clusters.server(2), true);
 

@@ -43,13 +43,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers operators: turns what they ask into commands of the log, refuses what observation forbids, and says what they
- * should know. What the books forbid, the commands refuse themselves. Belongs to the control thread.
+ * Handles operators' requests: turns them into log commands, refuses those that are unsafe according to heartbeats, and
+ * adds notices. The commands themselves check what the replicated state forbids. Confined to the control thread.
  */
 public final class AdminHandler {
 
-    /** How a cluster that is named here is spoken of. */
-    private static final String CLAIM = "the caller means";
+    /** Introduces the request's cluster id in error messages. */
+    private static final String CLAIM = "the request is for cluster";
 
     private final ClusterLog log;
     private final OperatorProposer proposer;
@@ -59,7 +59,7 @@ public final class AdminHandler {
         this.proposer = proposer;
     }
 
-    /** Puts commands into the log that hold at one ring epoch only. */
+    /** Proposes commands that may be valid at one ring epoch only. */
     @FunctionalInterface
     public interface OperatorProposer {
 
@@ -75,13 +75,13 @@ public final class AdminHandler {
     /**
      * Changes the cluster.
      *
-     * @param duties null if this manager does not lead
+     * @param controller null if this manager does not lead
      */
-    public CompletionStage<ChangeReply> change(ChangeRequest request, @Nullable ClusterController duties) {
+    public CompletionStage<ChangeReply> change(ChangeRequest request, @Nullable ClusterController controller) {
         try {
             ClusterState state = log.state();
             ClusterIdCheck.check(state, IdMessages.optionalClusterId(request.getClusterId()), CLAIM);
-            ClusterController leading = requireLeading(duties);
+            ClusterController leading = requireLeading(controller);
             ClusterCommand command = command(request, state, leading);
             if (command == null) {
                 return CompletableFuture.completedFuture(
@@ -99,16 +99,16 @@ public final class AdminHandler {
     }
 
     /**
-     * Answers a question.
+     * Answers a query.
      *
-     * @param duties null if this manager does not lead
-     * @return what finds the answer out; it needs nothing of this thread and may take long
+     * @param controller null if this manager does not lead
+     * @return a supplier that computes the answer; it may be slow and does not need the control thread
      */
-    public CompletionStage<Supplier<Answer>> ask(Question question, @Nullable ClusterController duties) {
+    public CompletionStage<Supplier<Answer>> ask(Question question, @Nullable ClusterController controller) {
         try {
             ClusterState state = log.state();
             ClusterIdCheck.check(state, IdMessages.optionalClusterId(question.getClusterId()), CLAIM);
-            ClusterController leading = requireLeading(duties);
+            ClusterController leading = requireLeading(controller);
             return CompletableFuture.completedFuture(
                     switch (question.getQuestionCase()) {
                         case RING_HISTORY -> () -> StateQueries.history(state, question.getRingHistory());
@@ -116,7 +116,8 @@ public final class AdminHandler {
                             () -> StateQueries.ringAt(
                                     state, question.getRingAt().getRingEpoch());
                         case OPERATIONS -> {
-                            Map<Long, String> waits = leading.operationDesk().waits();
+                            Map<Long, String> waits =
+                                    leading.operationController().waits();
                             yield () -> StateQueries.operations(
                                     state, waits, question.getOperations().getNumber());
                         }
@@ -129,8 +130,8 @@ public final class AdminHandler {
                             ExplainQueries explaining = new ExplainQueries(
                                     state,
                                     leading.placementView(),
-                                    wellOf(state, leading),
-                                    leading.operationDesk().waits());
+                                    healthyOf(state, leading),
+                                    leading.operationController().waits());
                             yield () -> explaining.answer(question.getExplain());
                         }
                         case SUSPICION -> {
@@ -143,20 +144,21 @@ public final class AdminHandler {
                         }
                         case QUESTION_NOT_SET ->
                             throw new RingKvException(
-                                    ErrorCode.OPERATION_UNSUPPORTED, "This is no question that this manager knows");
+                                    ErrorCode.OPERATION_UNSUPPORTED,
+                                    "This manager does not support the requested query");
                     });
         } catch (RingKvException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
-    /** Of each shard the servers whose replica is well. */
-    private static Map<ShardId, Set<ServerId>> wellOf(ClusterState state, ClusterController duties) {
+    /** For each shard, the servers whose replica is healthy. */
+    private static Map<ShardId, Set<ServerId>> healthyOf(ClusterState state, ClusterController controller) {
         Map<ShardId, Set<ServerId>> well = new TreeMap<>();
         for (ManagedShard shard : state.shards().values()) {
             Set<ServerId> servers = new TreeSet<>();
             for (ServerId voter : shard.record().voters()) {
-                if (duties.isWell(voter, shard)) {
+                if (controller.isHealthy(voter, shard)) {
                     servers.add(voter);
                 }
             }
@@ -165,19 +167,19 @@ public final class AdminHandler {
         return well;
     }
 
-    private static ClusterController requireLeading(@Nullable ClusterController duties) {
-        if (duties == null) {
-            throw new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This manager does not lead");
+    private static ClusterController requireLeading(@Nullable ClusterController controller) {
+        if (controller == null) {
+            throw new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This manager is not the leader");
         }
-        if (!duties.isActing()) {
-            throw new RingKvException(ErrorCode.MANAGER_BEHIND, String.join(" ", duties.notices()));
+        if (!controller.isActing()) {
+            throw new RingKvException(ErrorCode.MANAGER_BEHIND, String.join(" ", controller.notices()));
         }
-        return duties;
+        return controller;
     }
 
     /** What is to be logged; null if there is nothing to do. */
     private static @Nullable ClusterCommand command(
-            ChangeRequest request, ClusterState state, ClusterController duties) {
+            ChangeRequest request, ClusterState state, ClusterController controller) {
         return switch (request.getChangeCase()) {
             case DRAIN_SERVER ->
                 new DrainServer(
@@ -192,28 +194,28 @@ public final class AdminHandler {
                         state,
                         find(state, request.getRemoveServer().getServer()),
                         request.getRemoveServer().getForce(),
-                        duties);
+                        controller);
             case CONFIRM_DOWN ->
-                confirmDown(state, find(state, request.getConfirmDown().getServer()), duties);
+                confirmDown(state, find(state, request.getConfirmDown().getServer()), controller);
             case SET_REPLICATION_FACTOR ->
                 new SetReplicationFactor(request.getSetReplicationFactor().getReplicationFactor());
             case PAUSE_OPERATIONS ->
                 new PauseOperations(request.getPauseOperations().getPaused());
             case CANCEL_OPERATION -> cancel(state, request.getCancelOperation().getNumber());
             case RECOVER_SHARD ->
-                new Recovery(state, duties)
+                new Recovery(state, controller)
                         .command(
                                 request.getRecoverShard().getShard(),
                                 request.getRecoverShard().getAcceptLoss(),
                                 request.getRecoverShard().getSurvivor());
-            // Managers have a desk of their own.
+            // MembershipAdminHandler handles changes of managers.
             case ADD_MANAGER, REMOVE_MANAGER, CHANGE_NOT_SET ->
                 throw new RingKvException(
-                        ErrorCode.OPERATION_UNSUPPORTED, "The request holds no change that this manager knows");
+                        ErrorCode.OPERATION_UNSUPPORTED, "This manager does not support the requested change");
         };
     }
 
-    /** One that is over needs no undoing, however it ended. */
+    /** A finished operation needs no undoing, however it ended. */
     private static @Nullable CancelOperation cancel(ClusterState state, long number) {
         Operation operation = state.operations().find(number);
         if (operation == null) {
@@ -222,7 +224,7 @@ public final class AdminHandler {
         return operation.status().isOver() ? null : new CancelOperation(number);
     }
 
-    /** The server of this label, or else of this id. Of several that were removed under a label, the youngest. */
+    /** The server with this label, or else with this id. Of several removed servers with the same label, the latest. */
     static ServerId find(ClusterState state, String name) {
         ServerId removed = null;
         for (RegisteredServer server : state.servers().values()) {
@@ -242,26 +244,30 @@ public final class AdminHandler {
                 .orElseThrow(() -> new RingKvException(ErrorCode.SERVER_NOT_FOUND, "There is no server " + name));
     }
 
-    /** By the books a majority of DOWN's neighbours may do; by what they report they must also be well and complete. */
-    private static RemoveServer remove(ClusterState state, ServerId server, boolean force, ClusterController duties) {
+    /**
+     * The command checks the remaining majority against the replicated state; this also requires it to be healthy and
+     * caught up.
+     */
+    private static RemoveServer remove(
+            ClusterState state, ServerId server, boolean force, ClusterController controller) {
         List<ManagedShard> endangered = new ArrayList<>();
         for (ManagedShard shard : force ? state.shardsThatMayNeed(server) : List.<ManagedShard>of()) {
-            if (!state.keepsMajority(shard, server, voter -> duties.isWell(voter, shard))) {
+            if (!state.keepsMajority(shard, server, voter -> controller.isHealthy(voter, shard))) {
                 endangered.add(shard);
             }
         }
         if (!endangered.isEmpty()) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence(
-                            "Without server " + StateQueries.label(state, server) + " " + RemoveServer.name(endangered)
-                                    + " would have no majority of healthy replicas that are complete")
-                    .advice("Wait until they are, or bring the server back; see ringkv status -v.")
+                    .sentence("Without server " + StateQueries.label(state, server) + " "
+                            + RemoveServer.name(endangered) + " would have no majority of healthy, caught-up replicas")
+                    .advice(
+                            "Wait until the other replicas have caught up, or bring the server back; see ringkv status -v.")
                     .build();
         }
         return new RemoveServer(server, force);
     }
 
-    private static @Nullable MarkServer confirmDown(ClusterState state, ServerId server, ClusterController duties) {
+    private static @Nullable MarkServer confirmDown(ClusterState state, ServerId server, ClusterController controller) {
         RegisteredServer known = state.servers().get(server);
         if (known == null || !known.isPresent()) {
             throw new RingKvException(
@@ -271,10 +277,11 @@ public final class AdminHandler {
         if (present == ServerState.DOWN) {
             return null;
         }
-        if (duties.judge(server) != Liveness.HELD) {
+        if (controller.judge(server) != Liveness.HELD) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("Server " + known.record().label() + " is not one that waits for confirmation")
-                    .advice("Nothing: a server that is silent long enough is declared DOWN by itself.")
+                    .sentence("Server " + known.record().label() + " is not waiting for confirmation that it is down")
+                    .advice("No action is needed: a server that misses heartbeats for long enough is declared DOWN"
+                            + " automatically.")
                     .build();
         }
         return new MarkServer(server, present, ServerState.DOWN);

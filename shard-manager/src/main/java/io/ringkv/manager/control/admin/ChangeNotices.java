@@ -13,7 +13,7 @@ import io.ringkv.manager.state.command.SetReplicationFactor;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What operators should know of a change that was accepted: whole sentences. Stateless. */
+/** Builds the notices that an operator sees after an accepted change, as whole sentences. Stateless. */
 final class ChangeNotices {
 
     private ChangeNotices() {}
@@ -30,8 +30,8 @@ final class ChangeNotices {
             int shards = state.shardsOn(remove.server()).size();
             if (shards > 0) {
                 notices.add("No acknowledged write is lost; " + shards
-                        + (shards == 1 ? " shard goes" : " shards go")
-                        + " on with one replica less until repaired. The server can never come back with its data.");
+                        + (shards == 1 ? " shard continues" : " shards continue")
+                        + " with one replica fewer until repaired. The server can never rejoin with its data.");
             }
         }
         return notices;
@@ -39,19 +39,20 @@ final class ChangeNotices {
 
     private static void addFactor(int factor, List<String> notices) {
         if (factor == 1) {
-            notices.add("With 1 replica the loss of a server is the loss of its data.");
+            notices.add("With 1 replica, losing a server means losing its data.");
         } else if (factor % 2 == 0) {
             String verb = factor == 2 ? " does" : " do";
-            notices.add("An even number gains nothing: " + factor + " replicas survive the loss of " + (factor - 1) / 2
-                    + ", as " + (factor - 1) + verb + ", and each write waits for more of them.");
+            notices.add("An even replication factor adds no fault tolerance: " + factor
+                    + " replicas survive the loss of " + (factor - 1) / 2 + ", as " + (factor - 1) + verb
+                    + ", and each write waits for more replicas.");
         }
     }
 
     private static void addDown(ClusterState state, ServerId server, List<String> notices) {
         if (state.stateOf(server) == ServerState.DOWN) {
-            notices.add(
-                    "It is DOWN: what it holds is made anew from other replicas. If it returns, it is emptied of the"
-                            + " rest; if it shall not, remove it: ringkv server remove --force.");
+            notices.add("The server is DOWN: its replicas are rebuilt from other replicas. If it returns, the"
+                    + " remaining ones are moved off it. If it will not return, remove it: ringkv server"
+                    + " remove --force.");
         }
     }
 
@@ -64,7 +65,7 @@ final class ChangeNotices {
                 .map(ServerRecord::zone)
                 .noneMatch(zone::equals);
         if (!zone.isEmpty() && isLast) {
-            notices.add("It is the last usable server in zone " + zone
+            notices.add("This is the last usable server in zone " + zone
                     + ": replicas of its shards will be spread over fewer zones.");
         }
     }

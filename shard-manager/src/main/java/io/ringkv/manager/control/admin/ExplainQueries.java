@@ -27,8 +27,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Says why a shard or a server is as it is, what it waits for, and what it survives. Needs nothing of the control thread, and
- * may take long; one instance answers one question.
+ * Answers {@code ringkv explain}: why a shard or server is in its current state, what it is waiting for, and which
+ * failures it survives. May be slow and does not need the control thread; one instance answers one query.
  */
 final class ExplainQueries {
 
@@ -41,9 +41,9 @@ final class ExplainQueries {
     private final Explanation.Builder told = Explanation.newBuilder();
 
     /**
-     * What is known at one instant.
+     * Captures the cluster at one instant.
      *
-     * @param well of each shard the servers whose replica takes part, is complete, and is heard
+     * @param well for each shard, the responsive servers whose replica is running and caught up
      * @param waits by number, what each running operation waits for
      */
     ExplainQueries(ClusterState state, PlacementView view, Map<ShardId, Set<ServerId>> well, Map<Long, String> waits) {
@@ -85,9 +85,9 @@ final class ExplainQueries {
                 .findFirst()
                 .orElse(null);
         tell("replicas", voters.stream().map(this::place).collect(Collectors.joining(", ")));
-        tell("leader", leader == null ? "nobody is known to lead" : label(leader));
+        tell("leader", leader == null ? "no known leader" : label(leader));
         tell("placed by", placedBy(shard));
-        tell("survives", survives(voters.size(), wellOf(id).size()));
+        tell("survives", survives(voters.size(), healthyOf(id).size()));
         Operation running = state.operations().of(id);
         tell("under way", running == null ? "nothing" : describe(running));
         List<Finding> findings = PlacementChecker.check(view);
@@ -97,7 +97,7 @@ final class ExplainQueries {
                         .filter(proposal -> proposal.shard().equals(id))
                         .toList(),
                 voters.stream()
-                        .filter(voter -> !wellOf(id).contains(voter))
+                        .filter(voter -> !healthyOf(id).contains(voter))
                         .map(this::label)
                         .toList());
     }
@@ -110,10 +110,13 @@ final class ExplainQueries {
                 place(id) + ", " + server.record().state() + ", at "
                         + server.record().clientAddress());
         if (server.draining()) {
-            tell("draining", "It is being emptied; " + held.size() + " replicas are left.");
+            tell("draining", "The server is being drained; " + held.size() + " replicas are left.");
         }
         if (server.maintenance() != null) {
-            tell("maintenance", "It leads nothing, is given nothing, and what it lacks is not repaired.");
+            tell(
+                    "maintenance",
+                    "The server leads no shards and receives no new replicas, and its replicas are not"
+                            + " replaced while it is away.");
         }
         long leads = view.shards().stream()
                 .filter(shard -> id.equals(shard.leader()))
@@ -138,20 +141,20 @@ final class ExplainQueries {
     /** How many more servers may be lost. */
     private static String survives(int voters, int well) {
         int more = well - (voters / 2 + 1);
-        String now = well + " of " + voters + " replicas are well";
+        String now = well + " of " + voters + " replicas are healthy";
         if (more < 0) {
-            return now + ", which is no majority: it cannot serve.";
+            return now + ", which is not a majority: the shard cannot serve requests.";
         }
-        return now + ": it survives the loss of " + more + (more == 1 ? " more server." : " more servers.");
+        return now + ": the shard survives the loss of " + more + (more == 1 ? " more server." : " more servers.");
     }
 
     private String without(ServerId id, List<ManagedShard> held) {
         if (held.isEmpty()) {
-            return "Nothing would be missed: it can be removed.";
+            return "The server holds no replicas and can be removed.";
         }
         List<String> endangered = new ArrayList<>();
         for (ManagedShard shard : held) {
-            long others = wellOf(shard.record().id()).stream()
+            long others = healthyOf(shard.record().id()).stream()
                     .filter(server -> !server.equals(id))
                     .count();
             if (others <= shard.record().voters().size() / 2) {
@@ -159,12 +162,12 @@ final class ExplainQueries {
             }
         }
         return endangered.isEmpty()
-                ? "All its shards would go on."
+                ? "All its shards would stay available."
                 : "Shards " + endangered.stream().limit(LISTED).collect(Collectors.joining(", "))
                         + (endangered.size() > LISTED ? " and others" : "") + " would have no majority.";
     }
 
-    /** The last operation that changed its voters and is still remembered, else first placement. */
+    /** The last operation in the history that changed the shard's voters, or else the initial placement. */
     private String placedBy(ManagedShard shard) {
         List<Operation> finished = state.operations().finished();
         for (int i = finished.size() - 1; i >= 0; i--) {
@@ -176,22 +179,22 @@ final class ExplainQueries {
                         + operation.order().reason();
             }
         }
-        return shard.isAsFirstPlaced() ? "first placement" : "an operation that is no longer remembered";
+        return shard.isAsFirstPlaced() ? "first placement" : "an operation that is no longer in the history";
     }
 
     private String describe(Operation operation) {
         String wait = waits.getOrDefault(operation.number(), "");
-        String cause = (wait.isEmpty() ? "" : " It waits for " + wait + ".")
-                + (operation.cause().isEmpty() ? "" : " Last trouble: " + operation.cause());
+        String cause = (wait.isEmpty() ? "" : " It is waiting for " + wait + ".")
+                + (operation.cause().isEmpty() ? "" : " Last failure: " + operation.cause());
         return "Operation " + operation.number() + " (" + operation.order().kind() + ", shard "
                 + operation.order().shard() + ") is at " + operation.step() + ", attempt " + operation.attempt() + ": "
                 + operation.order().reason() + cause;
     }
 
-    /** @param behind servers whose replicas are to become well by themselves */
+    /** @param behind servers whose replicas are expected to catch up without intervention */
     private void tellFindings(List<Finding> findings, List<ShardChange> proposals, List<String> behind) {
         findings.stream().limit(LISTED).forEach(finding -> tell("wrong", finding.sentence()));
-        // Remedies of findings say the same once more.
+        // Skip proposals that a finding has already described as its remedy.
         proposals.stream()
                 .filter(proposal -> findings.stream().noneMatch(finding -> proposal.equals(finding.remedy())))
                 .limit(LISTED)
@@ -201,12 +204,12 @@ final class ExplainQueries {
             tell(
                     "waits for",
                     behind.isEmpty()
-                            ? "nothing: all is as it should be"
+                            ? "nothing: no change is needed"
                             : "replicas that are not up to date yet: " + String.join(", ", behind));
         }
     }
 
-    private Set<ServerId> wellOf(ShardId shard) {
+    private Set<ServerId> healthyOf(ShardId shard) {
         return well.getOrDefault(shard, Set.of());
     }
 

@@ -8,7 +8,7 @@ import io.ringkv.manager.operation.Requester;
 import io.ringkv.rpc.OperationStatus;
 import java.util.List;
 
-/** Operations as messages, for people and programs. Stateless. */
+/** Converts operations to their status messages. Stateless. */
 final class OperationStatuses {
 
     private OperationStatuses() {}
@@ -16,7 +16,7 @@ final class OperationStatuses {
     /**
      * The message of an operation.
      *
-     * @param waitsFor what it waits for now, for people; empty if that is not known
+     * @param waitsFor what it waits for now, as human-readable text; empty if that is not known
      */
     static OperationStatus toMessage(Operation operation, String waitsFor) {
         OperationOrder order = operation.order();
@@ -43,7 +43,7 @@ final class OperationStatuses {
         return message.build();
     }
 
-    /** How many steps are behind it; those it can leave out count as done. */
+    /** How many steps are complete; skipped steps count as complete. */
     private static int stepsDone(Operation operation, List<OperationStep> course) {
         return switch (operation.status()) {
             case RUNNING -> Math.max(0, course.lastIndexOf(operation.step()));

@@ -22,10 +22,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Says what a change would cost. Pure, and may take long: not for the control thread. */
+/**
+ * Answers {@code ringkv plan}: what a change would cost. Pure, and may be slow: do not run it on the control thread.
+ */
 final class PlanQueries {
 
-    /** More steps are counted, and not told one by one. */
+    /** Further steps are counted but not listed. */
     private static final int STEPS_TOLD = 2_000;
 
     private static final int FINDINGS_TOLD = 100;
@@ -82,7 +84,7 @@ final class PlanQueries {
             }
             case SET_REPLICATION_FACTOR ->
                 new PlannedChange.Replication(question.getSetReplicationFactor().getReplicationFactor());
-            // Managers have a desk of their own.
+            // MembershipAdminHandler plans changes of managers.
             case ADD_MANAGER, REMOVE_MANAGER, CHANGE_NOT_SET ->
                 throw new RingKvException(ErrorCode.OPERATION_UNSUPPORTED, "This manager cannot plan such a change");
         };

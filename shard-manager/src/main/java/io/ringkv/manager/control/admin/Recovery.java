@@ -30,11 +30,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What can be done for shards whose majority is lost for good, and what that would cost. By books and reports of one instant;
- * one instance for one question. Belongs to the control thread.
+ * Plans the recovery of shards that have permanently lost their majority, and describes the data loss. Uses the
+ * replicated state and the heartbeats of one instant; one instance answers one request. Confined to the control thread.
  *
- * <p>The best survivor is the one whose log ends last, by term and then index: of all that are left it holds every entry that
- * any of them holds and that was committed.
+ * <p>The best survivor is the one whose log ends last, by term and then index: it holds every committed entry that any
+ * survivor holds.
  */
 final class Recovery {
 
@@ -45,17 +45,17 @@ final class Recovery {
             .thenComparing(Candidate::server, Comparator.reverseOrder());
 
     private final ClusterState state;
-    private final ClusterController duties;
+    private final ClusterController controller;
 
-    Recovery(ClusterState state, ClusterController duties) {
+    Recovery(ClusterState state, ClusterController controller) {
         this.state = state;
-        this.duties = duties;
+        this.controller = controller;
     }
 
-    /** A replica that a shard could go on from. */
+    /** A replica from which a shard could be recovered. */
     private record Candidate(ServerId server, GroupId group, ReplicaReport report) {}
 
-    /** What a recovery would come to: of one shard, or of all that have lost their majority. */
+    /** The recovery plan for one shard, or for all shards that have lost their majority. */
     Answer plan(RecoveryQuestion question) {
         RecoveryPlan.Builder plan = RecoveryPlan.newBuilder();
         if (question.getShard() != 0) {
@@ -87,13 +87,14 @@ final class Recovery {
                 .filter(candidate -> candidate.server().equals(server))
                 .findFirst()
                 .orElse(null);
-        ReplicaReport report = usable != null ? usable.report() : duties.fleet().replica(server, shard);
+        ReplicaReport report =
+                usable != null ? usable.report() : controller.heartbeats().replica(server, shard);
         RecoverableReplica.Builder replica = RecoverableReplica.newBuilder()
                 .setServer(label(server))
                 .setState(String.valueOf(state.stateOf(server)))
                 .setUsable(usable != null);
         if (usable == null) {
-            replica.setTrouble(trouble(server, report));
+            replica.setTrouble(problemOf(server, report));
         }
         if (report != null) {
             replica.setLastLogTerm(report.getLastLogTerm())
@@ -104,12 +105,12 @@ final class Recovery {
         return replica.build();
     }
 
-    private String trouble(ServerId server, @Nullable ReplicaReport report) {
-        if (!duties.detector().isHeard(server)) {
-            return "its server is not heard";
+    private String problemOf(ServerId server, @Nullable ReplicaReport report) {
+        if (!controller.detector().isHeard(server)) {
+            return "its server is not sending heartbeats";
         }
         if (report == null) {
-            return "its server has no replica of it";
+            return "its server has no replica of the shard";
         }
         return report.getFailure().isEmpty()
                 ? "it is " + report.getLifeCycle()
@@ -117,8 +118,8 @@ final class Recovery {
     }
 
     /**
-     * Replicas whose log can be read, on servers that are heard: of the present incarnation, else of the one before. One that was to be
-     * deleted counts as well.
+     * Replicas with a readable log on responsive servers: those of the current incarnation, or else of the previous
+     * one. Includes replicas that are pending deletion.
      */
     private List<Candidate> candidates(ManagedShard shard) {
         List<Candidate> candidates =
@@ -127,22 +128,22 @@ final class Recovery {
         return candidates.isEmpty()
                         && former != null
                         && awaited(shard, candidates).isEmpty()
-                ? candidates(duties.fleet().servers(), former)
+                ? candidates(controller.heartbeats().servers(), former)
                 : candidates;
     }
 
-    /** Who may have a replica, perhaps the best one, and cannot be asked at the moment: they are being restarted. */
+    /** Servers that may have a replica, perhaps the best one, but cannot be queried now because they are restarting. */
     private List<ServerId> awaited(ManagedShard shard, List<Candidate> candidates) {
         return state.possibleHolders(shard).stream()
                 .filter(voter -> !isGone(voter, shard))
-                .filter(voter -> !duties.detector().isHeard(voter)
-                        || isBeingOpened(duties.fleet().replica(voter, shard)))
+                .filter(voter -> !controller.detector().isHeard(voter)
+                        || isBeingOpened(controller.heartbeats().replica(voter, shard)))
                 .filter(voter -> candidates.stream()
                         .noneMatch(candidate -> candidate.server().equals(voter)))
                 .toList();
     }
 
-    /** One that is open and has no entry has nothing: it was to be made from the others. */
+    /** An open replica without entries is not awaited: it was about to be rebuilt from the others. */
     private static boolean isBeingOpened(@Nullable ReplicaReport report) {
         return report != null && !ShardObserver.isOpen(report);
     }
@@ -150,8 +151,8 @@ final class Recovery {
     private List<Candidate> candidates(Set<ServerId> servers, GroupId group) {
         List<Candidate> candidates = new ArrayList<>();
         for (ServerId server : new TreeSet<>(servers)) {
-            ReplicaReport report = duties.fleet().replica(server, group);
-            if (report != null && duties.detector().isHeard(server) && isUsable(report)) {
+            ReplicaReport report = controller.heartbeats().replica(server, group);
+            if (report != null && controller.detector().isHeard(server) && isUsable(report)) {
                 candidates.add(new Candidate(server, group, report));
             }
         }
@@ -169,19 +170,19 @@ final class Recovery {
     }
 
     /**
-     * Whether so many voters are gone for good, as far as is known, that no majority is left; where nobody leads, also of the voters
-     * that the replicas themselves know of, as a change under way may have made them.
+     * Whether so many voters are known to be permanently lost that no majority is left. For a shard without a leader
+     * this also checks the voters that the replicas report, which a running change may have altered.
      */
     private boolean isLost(ManagedShard shard) {
         return hasNoMajority(shard.record().voters(), shard)
-                || (!duties.isLed(shard) && hasNoMajority(votersByReplicas(shard), shard));
+                || (!controller.isLed(shard) && hasNoMajority(votersByReplicas(shard), shard));
     }
 
     /** Voters of the newest configuration that a replica reports, committed or not. */
     private List<ServerId> votersByReplicas(ManagedShard shard) {
         return state.possibleVoters(shard).stream()
-                .filter(duties.detector()::isHeard)
-                .map(voter -> duties.fleet().replica(voter, shard))
+                .filter(controller.detector()::isHeard)
+                .map(voter -> controller.heartbeats().replica(voter, shard))
                 .filter(report -> report != null && report.getVotersCount() > 0)
                 .max(Comparator.comparingLong(ReplicaReport::getConfigurationTerm)
                         .thenComparingLong(ReplicaReport::getConfigurationIndex))
@@ -201,12 +202,12 @@ final class Recovery {
         if (known == null || known == ServerState.DOWN || known == ServerState.REMOVED) {
             return true;
         }
-        if (!duties.detector().isHeard(voter)) {
+        if (!controller.detector().isHeard(voter)) {
             return false;
         }
-        ReplicaReport report = duties.fleet().replica(voter, shard);
+        ReplicaReport report = controller.heartbeats().replica(voter, shard);
         GroupId former = shard.formerGroup();
-        boolean isBeingMade = former != null && duties.fleet().replica(voter, former) != null;
+        boolean isBeingMade = former != null && controller.heartbeats().replica(voter, former) != null;
         return report == null
                 ? !isBeingMade
                 : report.getLedgerState() == LedgerState.LEDGER_STATE_LOST
@@ -215,17 +216,19 @@ final class Recovery {
 
     private String refusal(ManagedShard shard, @Nullable Candidate best, List<ServerId> awaited, boolean isRedirected) {
         if (!isRedirected && !isLost(shard)) {
-            return "Most of its replicas are not known to be gone. If a server that is silent is down for good: ringkv"
-                    + " server confirm-down ID, or wait until it is declared DOWN.";
+            return "The shard is not known to have lost its majority. If an unresponsive server is"
+                    + " permanently down, run ringkv server confirm-down ID, or wait until it is declared DOWN.";
         }
         if (best == null) {
-            return "No server that is heard has a replica that could be read. Bring one back.";
+            return "No responsive server has a readable replica of the shard. Bring back a server that has one.";
         }
         return awaited.isEmpty()
                 ? ""
-                : "More may be left on " + awaited.stream().map(this::label).collect(Collectors.joining(", "))
-                        + ", which cannot be asked now. Wait until it answers, or is DOWN; to go on without it: ringkv"
-                        + " recover apply " + shard.record().id() + " --from " + label(best.server()) + ".";
+                : "More recent data may be left on "
+                        + awaited.stream().map(this::label).collect(Collectors.joining(", "))
+                        + ", which cannot be queried now. Wait until it responds or is declared DOWN. To"
+                        + " continue without it: ringkv recover apply "
+                        + shard.record().id() + " --from " + label(best.server()) + ".";
     }
 
     private List<String> losses(ManagedShard shard, Candidate best) {
@@ -235,37 +238,38 @@ final class Recovery {
                 .collect(Collectors.joining(", "));
         ReplicaReport report = best.report();
         List<String> losses = new ArrayList<>();
-        losses.add("It goes on from " + label(best.server()) + ", whose log ends at entry " + report.getLastLogIndex()
-                + " of term " + report.getLastLogTerm() + ": writes that were acknowledged after it, by others alone ("
-                + gone + "), are lost.");
+        losses.add("The shard continues from " + label(best.server()) + ", whose log ends at entry "
+                + report.getLastLogIndex()
+                + " of term " + report.getLastLogTerm() + ": later writes that only other replicas acknowledged ("
+                + gone + ") are lost.");
         for (ServerId voter : state.possibleHolders(shard)) {
-            ReplicaReport last = duties.fleet().replica(voter, shard);
+            ReplicaReport last = controller.heartbeats().replica(voter, shard);
             if (last != null && last.getCommitIndex() > report.getLastLogIndex()) {
-                losses.add(label(voter) + " has last reported entries up to " + last.getCommitIndex()
+                losses.add(label(voter) + " last reported entries up to " + last.getCommitIndex()
                         + " as committed: at least " + (last.getCommitIndex() - report.getLastLogIndex())
                         + " entries are lost.");
             }
         }
-        losses.add("All sessions end: writes whose outcome their clients do not know yet stay unknown.");
-        losses.add(
-                "Replicas of the former incarnation are deleted wherever they turn up. If one of the lost servers can be"
-                        + " brought back with its data, do that instead.");
+        losses.add("All sessions end: clients will never learn the outcome of writes that are still in doubt.");
+        losses.add("Replicas of the previous incarnation are deleted wherever they are found. If one of"
+                + " the lost servers can be brought back with its data, do that instead.");
         return losses;
     }
 
     /**
-     * The command that recovers a shard. As long as one is being recovered, and its first replica is not made, it may begin anew from
-     * another survivor: the one that was chosen may be unable to go on.
+     * The command that recovers a shard. Until the first replica of a recovery has been created, the recovery may be
+     * restarted from another survivor, because the chosen one may be unable to continue.
      *
      * @param accepted whether the operator accepts the loss
-     * @param wanted label or id of the server to go on from, empty for the best
+     * @param wanted label or id of the server to recover from, empty for the best
      * @throws RingKvException SAFETY_REFUSED, with what would help
      */
     RecoverShard command(int number, boolean accepted, String wanted) {
         ManagedShard shard = find(number);
         GroupId former = !wanted.isEmpty() && isUnfinished(shard) ? shard.formerGroup() : null;
-        List<Candidate> candidates =
-                former == null ? candidates(shard) : candidates(duties.fleet().servers(), former);
+        List<Candidate> candidates = former == null
+                ? candidates(shard)
+                : candidates(controller.heartbeats().servers(), former);
         List<ServerId> awaited = wanted.isEmpty() ? awaited(shard, candidates) : List.of();
         if (!wanted.isEmpty()) {
             ServerId only = AdminHandler.find(state, wanted);
@@ -277,7 +281,7 @@ final class Recovery {
         String refusal = refusal(shard, best, awaited, former != null);
         if (!refusal.isEmpty() || best == null) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("Shard " + number + " cannot be recovered with loss now")
+                    .sentence("Shard " + number + " cannot be recovered with data loss now")
                     .advice(refusal)
                     .build();
         }
@@ -285,18 +289,21 @@ final class Recovery {
         if (!accepted) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
                     .sentence("Data may be lost. " + loss)
-                    .advice("See ringkv recover plan; to accept the loss: --accept-loss.")
+                    .advice("See ringkv recover plan. To accept the loss, pass --accept-loss.")
                     .build();
         }
         String kept =
                 loss.length() <= RecoverShard.MAX_LOSS_LENGTH ? loss : loss.substring(0, RecoverShard.MAX_LOSS_LENGTH);
-        return new RecoverShard(shard.record().id(), best.server(), best.group(), duties.newGroup(), kept);
+        return new RecoverShard(shard.record().id(), best.server(), best.group(), controller.newGroup(), kept);
     }
 
-    /** Whether the server that a recovery chose says that it has not gone on yet. If it is silent, it may have served for long. */
+    /**
+     * Whether the chosen survivor reports that it has not completed the recovery. If it is unresponsive, it may have
+     * been serving for a long time.
+     */
     private boolean isUnfinished(ManagedShard shard) {
-        return Instructions.isBeingRecovered(shard, duties.fleet())
-                && duties.detector().isHeard(shard.record().voters().get(0));
+        return Instructions.isBeingRecovered(shard, controller.heartbeats())
+                && controller.detector().isHeard(shard.record().voters().get(0));
     }
 
     private ManagedShard find(int number) {

@@ -22,12 +22,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 
-/** Answers about what is logged. Pure, and may take long: not for the control thread. */
+/** Answers queries about the replicated state. Pure, and may be slow: do not run it on the control thread. */
 public final class StateQueries {
 
     private StateQueries() {}
 
-    /** What happened. */
+    /** The history of events. */
     static Answer history(ClusterState state, RingHistoryQuestion question) {
         History history = state.history();
         List<RecordedEvent> wanted = history.events().stream()
@@ -59,9 +59,9 @@ public final class StateQueries {
         ClusterState then = state.history().at(ringEpoch);
         if (then == null || !then.exists()) {
             throw RingKvException.builder(ErrorCode.NOT_FOUND)
-                    .sentence("Ring epoch " + ringEpoch + " is not kept: the oldest is "
-                            + Math.max(1, state.history().oldestRingEpoch()) + ", and it is " + state.ringEpoch()
-                            + " now")
+                    .sentence("Ring epoch " + ringEpoch + " is not in the history: the oldest is "
+                            + Math.max(1, state.history().oldestRingEpoch()) + ", and the current one is "
+                            + state.ringEpoch())
                     .advice("See ringkv ring history.")
                     .build();
         }
@@ -94,7 +94,7 @@ public final class StateQueries {
         return Answer.newBuilder().setOperations(told).build();
     }
 
-    /** Who accuses whom: of all servers, or of one. */
+    /** Which servers report which others as unreachable, for all servers or for one. */
     static Answer suspicion(ClusterState state, SuspicionReport report, SuspicionQuestion question) {
         if (question.getServer().isEmpty()) {
             return Answer.newBuilder().setSuspicion(report).build();
@@ -109,12 +109,12 @@ public final class StateQueries {
 
     static RingKvException noOperation(long number) {
         return RingKvException.builder(ErrorCode.NOT_FOUND)
-                .sentence("There is no operation " + number + ", or it is no longer kept")
+                .sentence("There is no operation " + number + ", or it is no longer in the history")
                 .advice("See ringkv op list --all.")
                 .build();
     }
 
-    /** What people call the server. */
+    /** The server's label, or its id if it is unknown. */
     public static String label(ClusterState state, ServerId server) {
         RegisteredServer known = state.servers().get(server);
         return known == null ? server.toString() : known.record().label();

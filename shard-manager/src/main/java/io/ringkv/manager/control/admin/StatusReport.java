@@ -31,8 +31,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the state of the cluster as this manager sees it: what is logged, and, while it leads, what servers report. Made
- * anew for each question; belongs to the control thread.
+ * Builds the cluster status as this manager sees it: the replicated state and, while it leads, the servers' reports.
+ * One instance per request; confined to the control thread.
  */
 public final class StatusReport {
 
@@ -46,58 +46,58 @@ public final class StatusReport {
     private final Leadership leadership;
     private final ManagerId self;
     private final Map<ManagerId, Long> silentMillis;
-    private final @Nullable ClusterController duties;
+    private final @Nullable ClusterController controller;
     private final Map<ServerId, Integer> leaders;
 
     /**
      * A report.
      *
      * @param silentMillis since each other manager last answered, if this one leads
-     * @param duties what this manager does as leader, null if it does not lead
+     * @param controller the leader's controller, null if this manager does not lead
      */
     public StatusReport(
             ClusterState state,
             Leadership leadership,
             ManagerId self,
             Map<ManagerId, Long> silentMillis,
-            @Nullable ClusterController duties) {
+            @Nullable ClusterController controller) {
         this.state = state;
         this.leadership = leadership;
         this.self = self;
         this.silentMillis = silentMillis;
-        this.duties = duties;
-        this.leaders = duties == null ? Map.of() : countLeaders(state, duties);
+        this.controller = controller;
+        this.leaders = controller == null ? Map.of() : countLeaders(state, controller);
     }
 
     public ClusterStatus make() {
         ClusterStatus.Builder status = ClusterStatus.newBuilder()
                 .setRingEpoch(state.ringEpoch())
-                .setComplete(duties != null)
+                .setComplete(controller != null)
                 .setManagerTerm(leadership.term())
                 .setPlaced(state.isPlaced());
         if (leadership.leader() != null) {
             status.setManagerLeader(leadership.leader().value());
         }
-        BootstrapRecord founding = state.founding();
-        if (founding != null) {
-            status.setClusterId(IdMessages.toBytes(founding.cluster()))
+        BootstrapRecord bootstrapRecord = state.bootstrapRecord();
+        if (bootstrapRecord != null) {
+            status.setClusterId(IdMessages.toBytes(bootstrapRecord.cluster()))
                     .setReplicationFactor(state.replicationFactor())
-                    .setExpectedServers(founding.settings().expectedServers());
+                    .setExpectedServers(bootstrapRecord.settings().expectedServers());
             state.managers().members().forEach(manager -> status.addManagers(manager(manager)));
         }
         state.servers().values().forEach(server -> status.addServers(server(server)));
         state.shards().values().forEach(shard -> status.addShards(shard(shard)));
         Map<Long, String> waits =
-                duties == null ? Map.of() : duties.operationDesk().waits();
+                controller == null ? Map.of() : controller.operationController().waits();
         state.operations()
                 .running()
                 .forEach((number, operation) ->
                         status.addOperations(OperationStatuses.toMessage(operation, waits.getOrDefault(number, ""))));
         status.setOperationsPaused(state.operations().paused());
-        if (duties != null) {
-            status.setObservedMillis(duties.observedMillis())
-                    .addAllNotices(duties.notices())
-                    .addAllDisagreements(duties.divergenceDesk().disagreements());
+        if (controller != null) {
+            status.setObservedMillis(controller.observedMillis())
+                    .addAllNotices(controller.notices())
+                    .addAllDisagreements(controller.consistencyChecker().disagreements());
         }
         return status.build();
     }
@@ -120,30 +120,30 @@ public final class StatusReport {
                 .setDraining(server.draining());
         if (server.maintenance() != null) {
             status.setMaintenanceLeftMillis(
-                    duties == null
+                    controller == null
                             ? server.maintenance().millis()
-                            : duties.maintenanceClock().leftMillis(server, duties.observedMillis()));
+                            : controller.maintenanceClock().leftMillis(server, controller.observedMillis()));
         }
-        if (duties == null) {
+        if (controller == null) {
             return status.build();
         }
-        status.setHeld(duties.detector().judge(record.id()) == Liveness.HELD);
-        Long age = duties.detector().heartbeatAgeMillis(record.id());
+        status.setHeld(controller.detector().judge(record.id()) == Liveness.HELD);
+        Long age = controller.detector().heartbeatAgeMillis(record.id());
         if (age != null) {
             status.setHeartbeatAgeMillis(age);
         }
-        HeartbeatRequest latest = duties.fleet().latest(record.id());
+        HeartbeatRequest latest = controller.heartbeats().latest(record.id());
         if (latest != null) {
             addReported(status, record.id(), latest);
         }
         return status.build();
     }
 
-    /** What is logged, unless the server is silent: SUSPECT is only ever observed. */
+    /** The logged state, unless the server has missed heartbeats: SUSPECT is only observed, never logged. */
     private ServerState observed(ServerRecord record) {
-        return duties != null
+        return controller != null
                         && SHOULD_BE_HEARD.contains(record.state())
-                        && duties.detector().judge(record.id()) != Liveness.HEARD
+                        && controller.detector().judge(record.id()) != Liveness.HEARD
                 ? ServerState.SUSPECT
                 : record.state();
     }
@@ -170,22 +170,22 @@ public final class StatusReport {
         }
     }
 
-    /** A ledger also knows the replicas that are there no longer. */
+    /** A ledger also lists replicas that no longer exist. */
     private static boolean isThere(ReplicaReport report) {
         return report.getLedgerState() != LedgerState.LEDGER_STATE_REMOVED
                 && report.getLedgerState() != LedgerState.LEDGER_STATE_LOST;
     }
 
-    /** Of a server that is not heard it is not known whether it still leads; of two, the one in the later term does. */
-    private static @Nullable Leader leaderOf(ManagedShard shard, ClusterController duties) {
-        Leader leader = duties.fleet().leaderOf(shard);
-        return leader != null && duties.detector().isHeard(leader.server()) ? leader : null;
+    /** Ignores an unresponsive server, which may no longer lead. Of two leaders, the one with the later term counts. */
+    private static @Nullable Leader leaderOf(ManagedShard shard, ClusterController controller) {
+        Leader leader = controller.heartbeats().leaderOf(shard);
+        return leader != null && controller.detector().isHeard(leader.server()) ? leader : null;
     }
 
-    private static Map<ServerId, Integer> countLeaders(ClusterState state, ClusterController duties) {
+    private static Map<ServerId, Integer> countLeaders(ClusterState state, ClusterController controller) {
         Map<ServerId, Integer> leaders = new TreeMap<>();
         for (ManagedShard shard : state.shards().values()) {
-            Leader leader = leaderOf(shard, duties);
+            Leader leader = leaderOf(shard, controller);
             if (leader != null) {
                 leaders.merge(leader.server(), 1, Integer::sum);
             }
@@ -195,18 +195,18 @@ public final class StatusReport {
 
     private ShardStatus shard(ManagedShard shard) {
         ShardStatus.Builder status = ShardStatus.newBuilder().setRecord(ShardMapMessages.toMessage(shard.record()));
-        if (duties == null) {
+        if (controller == null) {
             return status.build();
         }
         int healthy = 0;
         for (ServerId voter : shard.record().voters()) {
-            ReplicaReport report = duties.fleet().replica(voter, shard);
-            boolean hasCaughtUp = duties.catchUp().isDone(voter, shard);
-            healthy += duties.isWell(voter, shard) ? 1 : 0;
+            ReplicaReport report = controller.heartbeats().replica(voter, shard);
+            boolean hasCaughtUp = controller.catchUp().isDone(voter, shard);
+            healthy += controller.isHealthy(voter, shard) ? 1 : 0;
             status.addReplicas(replica(voter, report, hasCaughtUp));
         }
         status.setHealthyReplicas(healthy);
-        Leader leader = leaderOf(shard, duties);
+        Leader leader = leaderOf(shard, controller);
         if (leader != null) {
             status.setLeader(leader.server().value())
                     .setTerm(leader.term())
@@ -222,7 +222,7 @@ public final class StatusReport {
         Operation running = state.operations().of(shard.record().id());
         ServerId target = running == null ? null : running.order().target();
         if (target != null && !shard.record().voters().contains(target)) {
-            status.setJoining(replica(target, duties.fleet().replica(target, shard), false));
+            status.setJoining(replica(target, controller.heartbeats().replica(target, shard), false));
         }
         return status.build();
     }

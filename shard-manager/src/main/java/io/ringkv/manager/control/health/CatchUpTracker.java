@@ -11,26 +11,30 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replicas hold all that their shard has committed, but for the moment that entries travel. A replica that runs is not
- * enough: one that comes back lacks what was written meanwhile, and until it has that, the shard has a copy less.
+ * Tracks which replicas have caught up with their shard's committed entries, apart from entries in transit. A running
+ * replica is not enough: after a restart it lacks the entries written meanwhile, and until it has them the shard is one
+ * copy short.
  *
- * <p>Strict at the entrance: a replica has caught up once it has applied what the leader reported as committed <em>after</em>
- * the replica came up; or, as reports of both are taken at different times and writes go on, what the leader reported one
- * report earlier, if that was after it came up too. Patient at the exit: it is behind again only when it lacks what was
- * committed for longer than the patience. A server that starts again starts from the entrance.
+ * <p>A replica counts as caught up once it has applied what the leader reported as committed <em>after</em> the replica
+ * came up. Because the two report at different times while writes continue, the leader's previous report also suffices
+ * if it too was made after the replica came up. A replica counts as behind again only when it has lacked committed
+ * entries for longer than the grace period, or when its server restarts.
  *
- * <p>Soft state of one leadership, made of heartbeats only: a new leader knows of nobody until a shard's leader has reported.
- * Belongs to the control thread.
+ * <p>Soft state of one leader term, built from heartbeats only: a new leading manager counts no replica until the
+ * shard's leader has reported. Confined to the control thread.
  */
 public final class CatchUpTracker {
 
-    private final long patienceMillis;
+    private final long gracePeriodMillis;
     private final Map<ShardId, Progress> progress = new TreeMap<>();
-    private long patienceBegan;
+    private long gracePeriodBegan;
 
-    /** @param patienceMillis how long a replica may lack what is committed; counted once or twice */
-    public CatchUpTracker(long patienceMillis) {
-        this.patienceMillis = patienceMillis;
+    /**
+     * @param gracePeriodMillis how long a replica may lack committed entries; the effective limit is one to two times
+     *     this
+     */
+    public CatchUpTracker(long gracePeriodMillis) {
+        this.gracePeriodMillis = gracePeriodMillis;
     }
 
     /**
@@ -56,11 +60,11 @@ public final class CatchUpTracker {
         return replica != null && replica.isDone;
     }
 
-    /** Time went on. */
+    /** Advances time. */
     public void tick(long nowMillis) {
-        if (nowMillis - patienceBegan >= patienceMillis) {
-            patienceBegan = nowMillis;
-            progress.values().forEach(Progress::endPatience);
+        if (nowMillis - gracePeriodBegan >= gracePeriodMillis) {
+            gracePeriodBegan = nowMillis;
+            progress.values().forEach(Progress::endGracePeriod);
         }
     }
 
@@ -78,7 +82,7 @@ public final class CatchUpTracker {
         private long leaderReports;
         private long committed;
         private long committedBefore;
-        private long committedOnePatienceAgo;
+        private long committedOneGracePeriodAgo;
         private long committedLongAgo;
 
         Progress(GroupId group) {
@@ -96,7 +100,7 @@ public final class CatchUpTracker {
                 replicas.put(server, replica);
             }
             replica.applied = report.getAppliedIndex();
-            // One that was deposed and has not noticed knows nothing of what is committed.
+            // A deposed leader that has not noticed it does not know the commit index.
             if (report.getLeaderReady() && report.getTerm() >= leaderTerm) {
                 leaderTerm = report.getTerm();
                 leaderReports++;
@@ -119,9 +123,9 @@ public final class CatchUpTracker {
                     || (reportsSince >= 2 && replica.applied >= committedBefore);
         }
 
-        void endPatience() {
-            committedLongAgo = committedOnePatienceAgo;
-            committedOnePatienceAgo = committed;
+        void endGracePeriod() {
+            committedLongAgo = committedOneGracePeriodAgo;
+            committedOneGracePeriodAgo = committed;
         }
     }
 

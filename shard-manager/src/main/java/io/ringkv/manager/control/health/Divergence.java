@@ -13,16 +13,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The finding that voters of one shard differ in their state at the same index. As all apply the same log, at least one of
- * them is wrong; a majority that agrees is taken to be right.
+ * Describes voters of one shard whose states differ at the same log index. All apply the same log, so at least one is
+ * wrong; a majority that agrees is assumed to be right.
  *
  * @param index where they differ
- * @param odd who is not of the majority, with what each has there; all that are compared when there is no majority
+ * @param odd the voters outside the majority, with their digests; all compared voters if there is no majority
  * @param isDecided whether a majority of all voters agrees
  */
 public record Divergence(long index, SortedMap<ServerId, DigestAt> odd, boolean isDecided) {
 
-    /** What a voter said of its state. */
+    /** A state digest reported by a voter. */
     public record Statement(ServerId voter, DigestAt digest) {
         boolean contradicts(Statement other) {
             return digest.getIndex() == other.digest.getIndex() && !digest.equals(other.digest);
@@ -30,13 +30,13 @@ public record Divergence(long index, SortedMap<ServerId, DigestAt> odd, boolean 
     }
 
     /**
-     * Compares what voters say. Asked with every heartbeat for every shard, so where nothing contradicts, which is always,
-     * nothing is made.
+     * Compares the voters' digests. Called for every shard on every heartbeat, so it allocates nothing in the normal
+     * case that all agree.
      *
      * @param voters number of voters of the shard, also of those that said nothing
      * @param said at most two statements of each: of its last applied entry, and of the last mark it passed
-     * @return the finding at the lowest index at which a majority agrees; without one, that at the lowest of all; null when
-     *     nothing contradicts
+     * @return the finding at the lowest index at which a majority agrees; without one, that at the lowest of all; null
+     *     when nothing contradicts
      */
     public static @Nullable Divergence find(int voters, List<Statement> said) {
         SortedSet<Long> indexes = Collections.emptySortedSet();
@@ -75,7 +75,7 @@ public record Divergence(long index, SortedMap<ServerId, DigestAt> odd, boolean 
                 .map(Map.Entry::getKey)
                 .toList();
         SortedMap<ServerId, DigestAt> odd = new TreeMap<>(states);
-        odd.keySet().removeIf(voter -> majority.contains(voter) || isMended(voter, index, majority, said));
+        odd.keySet().removeIf(voter -> majority.contains(voter) || isRepaired(voter, index, majority, said));
         return odd.isEmpty() ? null : new Divergence(index, odd, !majority.isEmpty());
     }
 
@@ -83,8 +83,11 @@ public record Divergence(long index, SortedMap<ServerId, DigestAt> odd, boolean 
         return states.values().stream().distinct().count() > 1;
     }
 
-    /** Whether a voter that was wrong at an index has been equal since to one that was right: it must not be given up. */
-    private static boolean isMended(ServerId voter, long index, List<ServerId> right, List<Statement> said) {
+    /**
+     * Whether a voter that was wrong at an index has since matched a correct one, in which case it must not be
+     * discarded.
+     */
+    private static boolean isRepaired(ServerId voter, long index, List<ServerId> right, List<Statement> said) {
         return right.stream().anyMatch(other -> agreeAfter(index, voter, other, said));
     }
 
@@ -95,8 +98,9 @@ public record Divergence(long index, SortedMap<ServerId, DigestAt> odd, boolean 
     }
 
     /**
-     * What is left of this finding when nothing contradicts any more. Voters that go on at different paces soon speak of no
-     * common entry, and differ all the same: an undecided finding is over only when they agree at one, or are gone.
+     * What remains of this divergence when no current digests contradict each other. Voters that apply at different
+     * speeds soon report no common index although they still differ, so an undecided divergence ends only when they
+     * agree at an index or are gone.
      *
      * @param present voters of the shard that still have their replicas
      * @return null when it is over

@@ -15,23 +15,24 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which replicas have failed for long although their servers live, such as those on a disk that stays full. Nobody takes a server
- * that is heard for dead, so the shard would have a replica less for ever.
+ * Detects replicas that have been failing for a long time on live servers, for example because a disk stays full. A
+ * server that sends heartbeats is never declared DOWN, so without this check the shard would permanently be one replica
+ * short.
  *
- * <p>There is a patience for each kind. A replica that is closed is as good as dead, but its server tries to open it again, up to 80 s
- * after the last attempt. One whose state has failed still votes and keeps the log; to replace it costs the shard that vote for the
- * time of the copy. One that gives its leader no answer, as behind a firewall that lets only heartbeats to the manager pass, may be
- * reached again at any time.
+ * <p>Each kind of failure has its own timeout. A closed replica is as useless as a dead one, but its server tries to
+ * reopen it, up to 80 s after the last attempt. A replica whose state machine has failed still votes and keeps the log,
+ * and replacing it costs the shard that vote during the copy. A replica that does not answer its leader, for example
+ * behind a firewall that passes only heartbeats to the manager, may become reachable at any time.
  *
- * <p>One that fails again and again counts as failed all the time, unless it was well for as long as the patience.
+ * <p>A replica that fails repeatedly counts as continuously failed unless it was healthy for a whole timeout.
  *
- * <p>Soft state of one leadership. Belongs to the control thread.
+ * <p>Soft state of one leader term. Confined to the control thread.
  */
 public final class FailedReplicas {
 
     private record Replica(GroupId group, ServerId server) {}
 
-    private record Spell(long beganMillis, long seenMillis, long patienceMillis) {}
+    private record FailurePeriod(long beganMillis, long seenMillis, long timeoutMillis) {}
 
     private static final String RUNNING = "RUNNING";
     private static final long VOTING_MILLIS = 600_000;
@@ -40,52 +41,55 @@ public final class FailedReplicas {
     /** While a replica makes the end of a snapshot durable it answers nothing, for up to 40 s. */
     private static final long SILENT_MILLIS = 60_000;
 
-    private final HeartbeatCache fleet;
+    private final HeartbeatCache heartbeats;
     private final Predicate<ServerId> isHeard;
     private final long closedMillis;
-    private Map<Replica, Spell> spells = Map.of();
+    private Map<Replica, FailurePeriod> periods = Map.of();
     private long nowMillis;
 
     /**
-     * @param isHeard whether a server is heard
+     * @param isHeard whether a server sends heartbeats
      * @param downMillis how long a server may be silent
      */
-    public FailedReplicas(HeartbeatCache fleet, Predicate<ServerId> isHeard, long downMillis) {
-        this.fleet = fleet;
+    public FailedReplicas(HeartbeatCache heartbeats, Predicate<ServerId> isHeard, long downMillis) {
+        this.heartbeats = heartbeats;
         this.isHeard = isHeard;
         this.closedMillis = TRIES_MILLIS + downMillis;
     }
 
-    /** Time went on. */
+    /** Advances time. */
     public void tick(Collection<ManagedShard> shards, long newNowMillis) {
         nowMillis = newNowMillis;
-        Map<Replica, Spell> going = new HashMap<>();
+        Map<Replica, FailurePeriod> going = new HashMap<>();
         for (ManagedShard shard : shards) {
             Set<ServerId> cutOff = cutOff(shard);
             for (ServerId voter : shard.record().voters()) {
                 Replica replica = new Replica(shard.record().group(), voter);
-                Spell before = spells.get(replica);
+                FailurePeriod before = periods.get(replica);
                 ReplicaReport failing = failing(voter, shard);
                 if (failing != null || cutOff.contains(voter)) {
                     boolean isClosed =
                             failing != null && !failing.getLifeCycle().equals(RUNNING);
                     going.put(
                             replica,
-                            new Spell(
+                            new FailurePeriod(
                                     before == null ? nowMillis : before.beganMillis,
                                     nowMillis,
                                     isClosed ? closedMillis : VOTING_MILLIS));
-                } else if (before != null && nowMillis - before.seenMillis < before.patienceMillis) {
+                } else if (before != null && nowMillis - before.seenMillis < before.timeoutMillis) {
                     going.put(replica, before);
                 }
             }
         }
-        spells = going;
+        periods = going;
     }
 
-    /** What a replica says that has failed now, else null. One that has lost its files has a remedy of its own. */
+    /**
+     * The report of a replica that is failing now, otherwise null. Replicas that have lost their files are handled by
+     * another rule.
+     */
     private @Nullable ReplicaReport failing(ServerId voter, ManagedShard shard) {
-        ReplicaReport report = fleet.replica(voter, shard);
+        ReplicaReport report = heartbeats.replica(voter, shard);
         boolean isFailing = report != null
                 && !report.getFailure().isEmpty()
                 && report.getLedgerState() != LedgerState.LEDGER_STATE_LOST
@@ -93,9 +97,9 @@ public final class FailedReplicas {
         return isFailing ? report : null;
     }
 
-    /** Servers that are heard here, but not by the leader of the shard. */
+    /** Servers that send heartbeats to this manager but do not answer the shard's leader. */
     private Set<ServerId> cutOff(ManagedShard shard) {
-        HeartbeatCache.Leader leader = fleet.leaderOf(shard);
+        HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
         if (leader == null || !isHeard.test(leader.server())) {
             return Set.of();
         }
@@ -106,14 +110,16 @@ public final class FailedReplicas {
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    /** Voters of the shard whose replicas have failed for long, and have now. */
+    /** Voters of the shard whose replicas have been failing for a long time and still are. */
     public Set<ServerId> of(ManagedShard shard) {
         return shard.record().voters().stream()
-                .filter(voter -> isLong(spells.get(new Replica(shard.record().group(), voter))))
+                .filter(voter -> isLong(periods.get(new Replica(shard.record().group(), voter))))
                 .collect(Collectors.toUnmodifiableSet());
     }
 
-    private boolean isLong(@Nullable Spell spell) {
-        return spell != null && spell.seenMillis == nowMillis && nowMillis - spell.beganMillis >= spell.patienceMillis;
+    private boolean isLong(@Nullable FailurePeriod period) {
+        return period != null
+                && period.seenMillis == nowMillis
+                && nowMillis - period.beganMillis >= period.timeoutMillis;
     }
 }

@@ -17,10 +17,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The last heartbeat of every server: soft state of one leadership, never logged. Belongs to the control thread.
+ * Holds the last heartbeat of every server. Soft state of one leader term, never logged. Confined to the control
+ * thread.
  *
- * <p>Which heartbeat is the last is told by its sequence, within one run of a process. A new run shows by a new boot id. If
- * the boot id of an earlier run is heard again, two processes share an identity: a copied data directory.
+ * <p>Within one run of a process, the sequence number orders heartbeats. A new boot id indicates a new run. If the boot
+ * id of an earlier run appears again, two processes share an identity, which means that a data directory was copied.
  */
 public final class HeartbeatCache {
 
@@ -66,12 +67,15 @@ public final class HeartbeatCache {
         return contact == null ? null : contact.latest;
     }
 
-    /** All servers that were heard in this leadership. */
+    /** All servers that have sent a heartbeat in this leader term. */
     public Set<ServerId> servers() {
         return Collections.unmodifiableSet(contacts.keySet());
     }
 
-    /** What the server says of its replica of the shard's present incarnation; null if it has none, or was not heard. */
+    /**
+     * The server's report on its replica of the shard's current incarnation; null if it has none or has sent no
+     * heartbeat.
+     */
     public @Nullable ReplicaReport replica(ServerId server, ManagedShard shard) {
         return replica(server, shard.record().group());
     }

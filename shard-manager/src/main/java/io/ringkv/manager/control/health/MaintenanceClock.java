@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts how long servers have been worked on. The count is soft state of one leadership, since no two managers share a
- * clock; what is left is logged now and then, so that the next leader goes on from there: at each failover a maintenance
- * grows by no more than was not logged yet, a minute, or a twentieth of what is left, whichever is more. Belongs to the
- * control thread.
+ * Measures how long servers have been in maintenance. The count is soft state of one leader term, because managers
+ * share no clock. The remaining time is logged periodically so that the next leader continues from there: a failover
+ * extends a maintenance by at most the unlogged part, which is a minute or a twentieth of the remaining time, whichever
+ * is more. Confined to the control thread.
  */
 public final class MaintenanceClock {
 
@@ -26,7 +26,7 @@ public final class MaintenanceClock {
 
     private final Map<ServerId, Begun> begun = new TreeMap<>();
 
-    /** Looks at all servers; what is to be logged of their maintenance now. */
+    /** The maintenance commands that are due now, by server. */
     Map<ServerId, ClusterCommand> due(Collection<RegisteredServer> servers, long nowMillis) {
         Map<ServerId, ClusterCommand> due = new TreeMap<>();
         for (RegisteredServer server : servers) {
@@ -50,7 +50,7 @@ public final class MaintenanceClock {
         return due;
     }
 
-    /** What is left of a server's maintenance; 0 if it is not worked on. */
+    /** The remaining time of a server's maintenance; 0 if it is not in maintenance. */
     public long leftMillis(RegisteredServer server, long nowMillis) {
         Maintenance maintenance = server.maintenance();
         if (maintenance == null) {
@@ -65,6 +65,6 @@ public final class MaintenanceClock {
         return known != null && known.maintenance().equals(maintenance);
     }
 
-    /** When this leadership first saw a mark with so much time left. */
+    /** When this leader first saw a maintenance with this much time left. */
     private record Begun(Maintenance maintenance, long sinceMillis) {}
 }

@@ -13,39 +13,47 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * What servers say of each other: on the links they use anyway, the leader of a shard notices which followers answer, and a
- * follower whom it follows; and each server probes a few others, whatever shards there are. So the manager need not judge by
- * its own links alone. Made from one instant of reports; pure.
+ * Collects what servers report about each other's reachability, so that the manager need not rely on its own links
+ * alone. A shard's leader reports which followers answer, a follower reports its leader, and each server also probes a
+ * few others regardless of shards. Built from the heartbeats of one instant; pure.
  *
- * <p>Only what servers say counts that are heard themselves: the report of a silent one is of the past.
+ * <p>Only reports from responsive servers count, because the others are out of date.
  *
- * @param accused by whom each server is said to be silent
- * @param vouched by whom each server is said to be there
+ * @param unreachable for each server, the peers that report it as unreachable
+ * @param reachable for each server, the peers that report it as reachable
  */
-record PeerReports(Map<ServerId, Map<ServerId, Accusation>> accused, Map<ServerId, Map<ServerId, Voucher>> vouched) {
+record PeerReports(
+        Map<ServerId, Map<ServerId, UnreachableReport>> unreachable,
+        Map<ServerId, Map<ServerId, ReachableReport>> reachable) {
 
-    /** A follower that answered its leader so lately is there. Leaders and followers hear from each other every few 100 ms. */
+    /**
+     * A follower that answered its leader within this time is reachable. They exchange messages every few hundred
+     * milliseconds.
+     */
     private static final long THERE_MILLIS = 2_000;
 
-    /** A server that was probed, or answered a probe, so lately is there. They probe each other every second or so. */
+    /**
+     * A server that sent or answered a probe within this time is reachable. Servers probe each other about once a
+     * second.
+     */
     private static final long ASKED_MILLIS = 2_500;
 
-    private static final Voucher IN_ONE_SHARD = new Voucher(1, false);
+    private static final ReachableReport IN_ONE_SHARD = new ReachableReport(1, false);
     private static final String RUNNING = "RUNNING";
     private static final String FOLLOWER = "FOLLOWER";
 
     /**
-     * What one server says against another.
+     * One server's report that another is unreachable.
      *
-     * @param shards in how many shards it is silent
+     * @param shards in how many shards it does not answer
      * @param silentMillis for how long, at most
      * @param probed it does not answer probes
-     * @param reached it probes the accuser: the fault goes one way
+     * @param reached its own probes reach the reporter, so the fault is in one direction only
      */
-    record Accusation(int shards, long silentMillis, boolean probed, boolean reached) {
+    record UnreachableReport(int shards, long silentMillis, boolean probed, boolean reached) {
 
-        Accusation and(Accusation other) {
-            return new Accusation(
+        UnreachableReport and(UnreachableReport other) {
+            return new UnreachableReport(
                     shards + other.shards,
                     Math.max(silentMillis, other.silentMillis),
                     probed || other.probed,
@@ -54,82 +62,88 @@ record PeerReports(Map<ServerId, Map<ServerId, Accusation>> accused, Map<ServerI
     }
 
     /**
-     * What one server says for another.
+     * One server's report that another is reachable.
      *
-     * @param shards in how many shards it is there
+     * @param shards in how many shards it answers
      * @param probed it answers probes
      */
-    record Voucher(int shards, boolean probed) {
+    record ReachableReport(int shards, boolean probed) {
 
-        Voucher and(Voucher other) {
-            return new Voucher(shards + other.shards, probed || other.probed);
+        ReachableReport and(ReachableReport other) {
+            return new ReachableReport(shards + other.shards, probed || other.probed);
         }
     }
 
     /**
-     * Asks all servers that are heard.
+     * Collects the reports of all responsive servers.
      *
-     * @param silentMillis a follower that has not answered for so long is accused
+     * @param silentMillis a follower that has not answered for this long counts as unreachable
      */
     static PeerReports ask(
-            Collection<ManagedShard> shards, HeartbeatCache fleet, Predicate<ServerId> isHeard, long silentMillis) {
-        Map<ServerId, Map<ServerId, Accusation>> accused = new TreeMap<>();
-        Map<ServerId, Map<ServerId, Voucher>> vouched = new TreeMap<>();
+            Collection<ManagedShard> shards,
+            HeartbeatCache heartbeats,
+            Predicate<ServerId> isHeard,
+            long silentMillis) {
+        Map<ServerId, Map<ServerId, UnreachableReport>> unreachable = new TreeMap<>();
+        Map<ServerId, Map<ServerId, ReachableReport>> reachable = new TreeMap<>();
         for (ManagedShard shard : shards) {
             List<ServerId> voters = shard.record().voters();
             for (ServerId witness : voters) {
-                ReplicaReport report = isHeard.test(witness) ? fleet.replica(witness, shard) : null;
-                HeartbeatRequest latest = fleet.latest(witness);
+                ReplicaReport report = isHeard.test(witness) ? heartbeats.replica(witness, shard) : null;
+                HeartbeatRequest latest = heartbeats.latest(witness);
                 if (report == null || latest == null || !report.getLifeCycle().equals(RUNNING)) {
                     continue;
                 }
                 if (report.getLeaderReady()) {
                     for (FollowerReport follower : report.getFollowersList()) {
-                        say(witness, follower, voters, silentMillis, accused, vouched);
+                        say(witness, follower, voters, silentMillis, unreachable, reachable);
                     }
                 } else if (report.getRole().equals(FOLLOWER) && report.getLeaderHint() != 0) {
-                    vouch(witness, new ServerId(report.getLeaderHint()), IN_ONE_SHARD, vouched);
+                    addReachable(witness, new ServerId(report.getLeaderHint()), IN_ONE_SHARD, reachable);
                 }
             }
         }
-        for (ServerId witness : fleet.servers()) {
-            HeartbeatRequest latest = isHeard.test(witness) ? fleet.latest(witness) : null;
+        for (ServerId witness : heartbeats.servers()) {
+            HeartbeatRequest latest = isHeard.test(witness) ? heartbeats.latest(witness) : null;
             if (latest != null) {
-                latest.getPeersList().forEach(peer -> saw(witness, peer, silentMillis, accused, vouched));
+                latest.getPeersList().forEach(peer -> saw(witness, peer, silentMillis, unreachable, reachable));
             }
         }
-        return new PeerReports(accused, vouched);
+        return new PeerReports(unreachable, reachable);
     }
 
-    /** What a witness noticed by probing, and by being probed. */
+    /** Records what a server learned from sending and receiving probes. */
     private static void saw(
             ServerId witness,
             PeerReport peer,
             long silentMillis,
-            Map<ServerId, Map<ServerId, Accusation>> accused,
-            Map<ServerId, Map<ServerId, Voucher>> vouched) {
+            Map<ServerId, Map<ServerId, UnreachableReport>> unreachable,
+            Map<ServerId, Map<ServerId, ReachableReport>> reachable) {
         if (peer.getServerId() == 0 || peer.getServerId() == witness.value()) {
             return;
         }
         ServerId server = new ServerId(peer.getServerId());
         boolean reaches = peer.hasAskedMillis() && peer.getAskedMillis() < ASKED_MILLIS;
         if (peer.hasSilentMillis() && peer.getSilentMillis() >= silentMillis) {
-            accuse(witness, server, new Accusation(0, peer.getSilentMillis(), true, reaches), accused);
-        } else if (reaches && accused.getOrDefault(server, Map.of()).containsKey(witness)) {
-            accuse(witness, server, new Accusation(0, 0, false, true), accused);
+            addUnreachable(
+                    witness, server, new UnreachableReport(0, peer.getSilentMillis(), true, reaches), unreachable);
+        } else if (reaches && unreachable.getOrDefault(server, Map.of()).containsKey(witness)) {
+            addUnreachable(witness, server, new UnreachableReport(0, 0, false, true), unreachable);
         }
         boolean answers = peer.hasSilentMillis() && peer.getSilentMillis() < ASKED_MILLIS;
         if (answers) {
-            vouch(witness, server, new Voucher(0, true), vouched);
+            addReachable(witness, server, new ReachableReport(0, true), reachable);
         }
     }
 
-    private static void accuse(
+    private static void addUnreachable(
             ServerId witness,
             ServerId server,
-            Accusation accusation,
-            Map<ServerId, Map<ServerId, Accusation>> accused) {
-        accused.computeIfAbsent(server, first -> new TreeMap<>()).merge(witness, accusation, Accusation::and);
+            UnreachableReport unreachableReport,
+            Map<ServerId, Map<ServerId, UnreachableReport>> unreachable) {
+        unreachable
+                .computeIfAbsent(server, first -> new TreeMap<>())
+                .merge(witness, unreachableReport, UnreachableReport::and);
     }
 
     private static void say(
@@ -137,8 +151,8 @@ record PeerReports(Map<ServerId, Map<ServerId, Accusation>> accused, Map<ServerI
             FollowerReport follower,
             List<ServerId> voters,
             long silentMillis,
-            Map<ServerId, Map<ServerId, Accusation>> accused,
-            Map<ServerId, Map<ServerId, Voucher>> vouched) {
+            Map<ServerId, Map<ServerId, UnreachableReport>> unreachable,
+            Map<ServerId, Map<ServerId, ReachableReport>> reachable) {
         if (follower.getServerId() == 0) {
             return;
         }
@@ -147,26 +161,32 @@ record PeerReports(Map<ServerId, Map<ServerId, Accusation>> accused, Map<ServerI
             return;
         }
         if (follower.getSilentMillis() >= silentMillis) {
-            accuse(witness, server, new Accusation(1, follower.getSilentMillis(), false, false), accused);
+            addUnreachable(
+                    witness, server, new UnreachableReport(1, follower.getSilentMillis(), false, false), unreachable);
         } else if (follower.getSilentMillis() < THERE_MILLIS) {
-            vouch(witness, server, IN_ONE_SHARD, vouched);
+            addReachable(witness, server, IN_ONE_SHARD, reachable);
         }
     }
 
-    private static void vouch(
-            ServerId witness, ServerId server, Voucher voucher, Map<ServerId, Map<ServerId, Voucher>> vouched) {
+    private static void addReachable(
+            ServerId witness,
+            ServerId server,
+            ReachableReport reachableReport,
+            Map<ServerId, Map<ServerId, ReachableReport>> reachable) {
         if (!server.equals(witness)) {
-            vouched.computeIfAbsent(server, first -> new TreeMap<>()).merge(witness, voucher, Voucher::and);
+            reachable
+                    .computeIfAbsent(server, first -> new TreeMap<>())
+                    .merge(witness, reachableReport, ReachableReport::and);
         }
     }
 
-    /** Those who say that the server is silent. */
-    Map<ServerId, Accusation> accusersOf(ServerId server) {
-        return accused.getOrDefault(server, Map.of());
+    /** The peers that report the server as unreachable. */
+    Map<ServerId, UnreachableReport> unreachableReportsOf(ServerId server) {
+        return unreachable.getOrDefault(server, Map.of());
     }
 
-    /** Those who say that the server is there. */
-    Map<ServerId, Voucher> vouchersFor(ServerId server) {
-        return vouched.getOrDefault(server, Map.of());
+    /** The peers that report the server as reachable. */
+    Map<ServerId, ReachableReport> reachableReportsOf(ServerId server) {
+        return reachable.getOrDefault(server, Map.of());
     }
 }

@@ -14,12 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes what follows from who is heard and who is silent: servers return, are declared DOWN, and end their maintenance.
- * Soft state of one leadership. Belongs to the control thread.
+ * Proposes changes of server state: marks servers that have returned, declares unresponsive ones DOWN, and ends expired
+ * maintenance. Soft state of one leader term. Confined to the control thread.
  */
 public final class ServerStateController {
 
-    private final HeartbeatCache fleet;
+    private final HeartbeatCache heartbeats;
     private final LivenessLimits limits;
     private final LivenessDetector detector;
     private final OperationController.Proposals proposals;
@@ -27,8 +27,11 @@ public final class ServerStateController {
     private ClusterState state;
 
     public ServerStateController(
-            HeartbeatCache fleet, LivenessLimits limits, ClusterState state, OperationController.Proposals proposals) {
-        this.fleet = fleet;
+            HeartbeatCache heartbeats,
+            LivenessLimits limits,
+            ClusterState state,
+            OperationController.Proposals proposals) {
+        this.heartbeats = heartbeats;
         this.limits = limits;
         this.detector = new LivenessDetector(limits);
         this.proposals = proposals;
@@ -44,7 +47,7 @@ public final class ServerStateController {
         return maintenanceClock;
     }
 
-    /** The log went on. */
+    /** Follows a change of the replicated state. */
     public void update(ClusterState newer) {
         state = newer;
         detector.update(serversIn(null), serversIn(ServerState.DOWN));
@@ -59,7 +62,7 @@ public final class ServerStateController {
                 .forEach((server, command) -> proposals.propose("maintain " + server, command));
     }
 
-    /** Proposes what follows from a server's being heard. */
+    /** Marks a JOINING or DOWN server as up if it sends heartbeats. */
     public void decideReturn(RegisteredServer server) {
         ServerId id = server.record().id();
         ServerState from = server.record().state();
@@ -84,26 +87,25 @@ public final class ServerStateController {
         }
     }
 
-    /** Who accuses whom of silence, at this instant. */
+    /** Which servers report which others as unreachable, at this instant. */
     public SuspicionTracker suspicions() {
         return new SuspicionTracker(
                 state,
                 detector,
-                PeerReports.ask(state.shards().values(), fleet, detector::isHeard, limits.suspectMillis()));
+                PeerReports.ask(state.shards().values(), heartbeats, detector::isHeard, limits.suspectMillis()));
     }
 
-    /** Who is silent, and what is held back because of that: sentences for people. */
+    /** Human-readable notices about unresponsive servers and what is delayed because of them. */
     public List<String> notices() {
         List<String> notices = new ArrayList<>();
         List<ServerId> held = detector.held();
         if (!held.isEmpty()) {
             List<String> labels =
                     held.stream().map(id -> StateQueries.label(state, id)).toList();
-            notices.add(
-                    "More than a third of the servers fell silent at once, so that the fault is probably elsewhere; not"
-                            + " declared DOWN yet: "
-                            + String.join(", ", labels)
-                            + ". If one is down indeed: ringkv server confirm-down ID.");
+            notices.add("More than a third of the servers stopped sending heartbeats at once, so the fault is"
+                    + " probably not in the servers. Not declared DOWN yet: "
+                    + String.join(", ", labels)
+                    + ". If one of them really is down, run ringkv server confirm-down ID.");
         }
         notices.addAll(suspicions().notices());
         return notices;

@@ -25,22 +25,22 @@ import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** What reports show of a shard, in the words of operations. Belongs to the control thread. */
+/** Builds from heartbeats the {@link ShardObservation} that drives an operation. Confined to the control thread. */
 public final class ShardObserver {
 
     private static final Set<String> OPEN = Set.of("STARTING", "RUNNING");
 
-    private final HeartbeatCache fleet;
+    private final HeartbeatCache heartbeats;
     private final Predicate<ServerId> isHeard;
     private final BiPredicate<ServerId, ManagedShard> isFitToLead;
 
     /**
-     * @param isHeard whether a server is heard
+     * @param isHeard whether a server sends heartbeats
      * @param isFitToLead whether a voter could serve at once if it led
      */
     public ShardObserver(
-            HeartbeatCache fleet, Predicate<ServerId> isHeard, BiPredicate<ServerId, ManagedShard> isFitToLead) {
-        this.fleet = fleet;
+            HeartbeatCache heartbeats, Predicate<ServerId> isHeard, BiPredicate<ServerId, ManagedShard> isFitToLead) {
+        this.heartbeats = heartbeats;
         this.isHeard = isHeard;
         this.isFitToLead = isFitToLead;
     }
@@ -78,7 +78,7 @@ public final class ShardObserver {
         ServerId leader = null;
         ReplicaReport newest = null;
         for (ServerId server : servers) {
-            ReplicaReport report = fleet.replica(server, shard);
+            ReplicaReport report = heartbeats.replica(server, shard);
             if (report != null
                     && leads(report)
                     && isHeard.test(server)
@@ -123,9 +123,9 @@ public final class ShardObserver {
                 report.getDataBytes());
     }
 
-    /** Whether it has a log, but no state yet: Raft counts a snapshot as received before it is loaded. */
+    /** Whether the follower has a log but no state yet: Raft counts a snapshot as received before it is loaded. */
     private boolean isEmpty(ServerId follower, ManagedShard shard) {
-        ReplicaReport report = fleet.replica(follower, shard);
+        ReplicaReport report = heartbeats.replica(follower, shard);
         return report != null && isOpen(report) && report.getAppliedIndex() == 0;
     }
 
@@ -139,19 +139,19 @@ public final class ShardObserver {
     private ReplicaObservation replica(ClusterState state, ManagedShard shard, ServerId server) {
         RegisteredServer known = state.servers().get(server);
         ServerState logged = state.stateOf(server);
-        ReplicaReport report = fleet.replica(server, shard);
+        ReplicaReport report = heartbeats.replica(server, shard);
         return new ReplicaObservation(
                 known == null ? server.toString() : known.record().label(),
-                isHeard.test(server) && fleet.latest(server) != null,
+                isHeard.test(server) && heartbeats.latest(server) != null,
                 logged == null || logged == ServerState.DOWN || logged == ServerState.REMOVED,
-                report == null ? ReportedLedgerState.NOTHING : holding(report.getLedgerState()),
+                report == null ? ReportedLedgerState.NOTHING : ledgerState(report.getLedgerState()),
                 report == null ? 0 : report.getLedgerReplicaEpoch(),
                 report != null && isOpen(report),
                 isFitToLead.test(server, shard),
                 report == null ? "" : report.getFailure());
     }
 
-    private static ReportedLedgerState holding(LedgerState state) {
+    private static ReportedLedgerState ledgerState(LedgerState state) {
         return switch (state) {
             case LEDGER_STATE_PREPARED -> ReportedLedgerState.PREPARED;
             case LEDGER_STATE_MEMBER -> ReportedLedgerState.MEMBER;

@@ -15,30 +15,31 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Weighs what servers say of each other against what the manager hears itself, and names what that means. Pure; one instance
- * is one instant.
+ * Compares the servers' reports about each other with the heartbeats that the manager receives, and diagnoses the
+ * fault. Pure; one instance describes one instant.
  */
 public final class SuspicionTracker {
 
     private final ClusterState state;
     private final LivenessDetector detector;
-    private final PeerReports witnesses;
+    private final PeerReports peerReports;
 
-    SuspicionTracker(ClusterState state, LivenessDetector detector, PeerReports witnesses) {
+    SuspicionTracker(ClusterState state, LivenessDetector detector, PeerReports peerReports) {
         this.state = state;
         this.detector = detector;
-        this.witnesses = witnesses;
+        this.peerReports = peerReports;
     }
 
     /**
-     * Whether the manager does not hear a server that others hear: then the fault is on the way from it to the manager, and
-     * replacing what it holds would do harm for nothing.
+     * Whether a server sends no heartbeats although other servers can reach it. The fault is then on its link to the
+     * manager, and replacing its replicas would be a needless cost.
      */
     boolean isOnlyCutOff(ServerId server) {
-        return !detector.isHeard(server) && !witnesses.vouchersFor(server).isEmpty();
+        return !detector.isHeard(server)
+                && !peerReports.reachableReportsOf(server).isEmpty();
     }
 
-    /** What is remarkable, for people. */
+    /** Human-readable notices about servers with connectivity problems. */
     List<String> notices() {
         List<String> notices = new ArrayList<>();
         for (RegisteredServer server : state.servers().values()) {
@@ -52,11 +53,11 @@ public final class SuspicionTracker {
     private boolean isRemarkable(ServerId server) {
         boolean isHeard = detector.isHeard(server);
         return isHeard
-                ? !witnesses.accusersOf(server).isEmpty()
+                ? !peerReports.unreachableReportsOf(server).isEmpty()
                 : detector.judge(server) != Liveness.HEARD && isOnlyCutOff(server);
     }
 
-    /** All that is said. */
+    /** The full report on all servers. */
     public SuspicionReport report() {
         SuspicionReport.Builder report = SuspicionReport.newBuilder();
         for (RegisteredServer server : state.servers().values()) {
@@ -77,58 +78,61 @@ public final class SuspicionTracker {
         if (age != null) {
             suspicion.setHeartbeatAgeMillis(age);
         }
-        witnesses
-                .accusersOf(id)
-                .forEach((witness, accusation) -> suspicion.addAccusers(Witness.newBuilder()
+        peerReports
+                .unreachableReportsOf(id)
+                .forEach((witness, unreachableReport) -> suspicion.addAccusers(Witness.newBuilder()
                         .setServer(label(witness))
-                        .setShards(accusation.shards())
-                        .setSilentMillis(accusation.silentMillis())
-                        .setProbed(accusation.probed())
-                        .setReached(accusation.reached())));
-        witnesses
-                .vouchersFor(id)
-                .forEach((witness, voucher) -> suspicion.addVouchers(Witness.newBuilder()
+                        .setShards(unreachableReport.shards())
+                        .setSilentMillis(unreachableReport.silentMillis())
+                        .setProbed(unreachableReport.probed())
+                        .setReached(unreachableReport.reached())));
+        peerReports
+                .reachableReportsOf(id)
+                .forEach((witness, reachableReport) -> suspicion.addVouchers(Witness.newBuilder()
                         .setServer(label(witness))
-                        .setShards(voucher.shards())
-                        .setProbed(voucher.probed())));
+                        .setShards(reachableReport.shards())
+                        .setProbed(reachableReport.probed())));
         return suspicion.build();
     }
 
     private String verdict(RegisteredServer server) {
         ServerId id = server.record().id();
         String label = server.record().label();
-        boolean isAccused = !witnesses.accusersOf(id).isEmpty();
-        boolean isVouched = !witnesses.vouchersFor(id).isEmpty();
+        boolean isReportedUnreachable = !peerReports.unreachableReportsOf(id).isEmpty();
+        boolean isReportedReachable = !peerReports.reachableReportsOf(id).isEmpty();
         if (detector.isHeard(id)) {
-            if (!isAccused) {
-                return "Server " + label + " is heard.";
+            if (!isReportedUnreachable) {
+                return "Server " + label + " is sending heartbeats.";
             }
-            return "Server " + label + " is heard, but does not answer "
-                    + labels(witnesses.accusersOf(id).keySet())
-                    + (isVouched
-                            ? ", while " + labels(witnesses.vouchersFor(id).keySet())
-                                    + " can reach it: a link between servers is broken, perhaps one way."
-                            : ": it sends and cannot be reached, or serves no more.")
+            return "Server " + label + " is sending heartbeats, but does not answer "
+                    + labels(peerReports.unreachableReportsOf(id).keySet())
+                    + (isReportedReachable
+                            ? ", while "
+                                    + labels(peerReports.reachableReportsOf(id).keySet())
+                                    + " can reach it: a link between servers is broken, perhaps in one direction only."
+                            : ": it can send but cannot be reached, or it has stopped serving.")
                     + oneWay(id);
         }
-        if (isVouched) {
-            return "Server " + label + " does not reach the manager, and works: "
-                    + labels(witnesses.vouchersFor(id).keySet())
-                    + " can reach it. It is not declared DOWN; mend the link between them.";
+        if (isReportedReachable) {
+            return "Server " + label + " cannot reach the manager, but is running: "
+                    + labels(peerReports.reachableReportsOf(id).keySet())
+                    + " can reach it. It is not declared DOWN; repair the link between the server and the manager.";
         }
-        return isAccused
-                ? "Server " + label + " is silent, and "
-                        + labels(witnesses.accusersOf(id).keySet()) + " say so too."
-                : "Server " + label + " is silent; nobody else can tell.";
+        return isReportedUnreachable
+                ? "Server " + label + " is not sending heartbeats, and "
+                        + labels(peerReports.unreachableReportsOf(id).keySet()) + " cannot reach it either."
+                : "Server " + label + " is not sending heartbeats, and no other server reports on it.";
     }
 
     /** Names links on which a server reaches another that does not reach it. */
     private String oneWay(ServerId server) {
-        List<ServerId> reached = witnesses.accusersOf(server).entrySet().stream()
-                .filter(accuser -> accuser.getValue().reached())
+        List<ServerId> reached = peerReports.unreachableReportsOf(server).entrySet().stream()
+                .filter(reporter -> reporter.getValue().reached())
                 .map(Map.Entry::getKey)
                 .toList();
-        return reached.isEmpty() ? "" : " It reaches " + labels(reached) + " itself: that fault goes one way.";
+        return reached.isEmpty()
+                ? ""
+                : " It can reach " + labels(reached) + " itself, so that fault is in one direction only.";
     }
 
     private String labels(Iterable<ServerId> servers) {

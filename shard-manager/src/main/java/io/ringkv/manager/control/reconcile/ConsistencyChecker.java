@@ -25,26 +25,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the states of each shard's replicas by what heartbeats say of them, all the time. A replica that differs from a
- * majority is told to give up what it has, and is then made anew as any other that was lost. Where no majority agrees nothing
- * is touched, and people are told: there is no telling which is right.
+ * Continuously compares the state digests that each shard's replicas report in heartbeats. A replica that differs from
+ * a majority is told to discard its data, and is then rebuilt like any lost replica. If no majority agrees, the correct
+ * state is unknown, so the checker changes nothing and notifies the operator.
  *
- * <p>Belongs to the control thread.
+ * <p>Confined to the control thread.
  */
 public final class ConsistencyChecker {
     private static final Logger LOG = LoggerFactory.getLogger(ConsistencyChecker.class);
     private static final int NOTICES_MOST = 20;
 
-    private final HeartbeatCache fleet;
-    private final BiPredicate<ServerId, ManagedShard> isWell;
+    private final HeartbeatCache heartbeats;
+    private final BiPredicate<ServerId, ManagedShard> isHealthy;
     private final SortedMap<ShardId, Divergence> found = new TreeMap<>();
     private ClusterState state;
 
-    /** @param isWell whether a voter's replica takes part, is complete, and its server is heard */
-    public ConsistencyChecker(HeartbeatCache fleet, ClusterState state, BiPredicate<ServerId, ManagedShard> isWell) {
-        this.fleet = fleet;
+    /** @param isHealthy whether a voter's replica is running and caught up, and its server is responsive */
+    public ConsistencyChecker(
+            HeartbeatCache heartbeats, ClusterState state, BiPredicate<ServerId, ManagedShard> isHealthy) {
+        this.heartbeats = heartbeats;
         this.state = state;
-        this.isWell = isWell;
+        this.isHealthy = isHealthy;
     }
 
     public void update(ClusterState newer) {
@@ -52,7 +53,7 @@ public final class ConsistencyChecker {
         found.keySet().retainAll(newer.shards().keySet());
     }
 
-    /** A server said something about this shard. */
+    /** Rechecks a shard after a server has reported on it. */
     public void reported(ManagedShard shard) {
         ShardId id = shard.record().id();
         List<Divergence.Statement> said = statements(shard);
@@ -76,7 +77,7 @@ public final class ConsistencyChecker {
     private List<Divergence.Statement> statements(ManagedShard shard) {
         List<Divergence.Statement> said = new ArrayList<>();
         for (ServerId voter : shard.record().voters()) {
-            ReplicaReport report = fleet.replica(voter, shard);
+            ReplicaReport report = heartbeats.replica(voter, shard);
             if (report != null) {
                 addIfThere(said, voter, report.getMarkDigest());
                 addIfThere(said, voter, report.getStateDigest());
@@ -94,21 +95,22 @@ public final class ConsistencyChecker {
     private Set<ServerId> present(ManagedShard shard) {
         return shard.record().voters().stream()
                 .filter(voter -> {
-                    ReplicaReport report = fleet.replica(voter, shard);
+                    ReplicaReport report = heartbeats.replica(voter, shard);
                     return report != null && report.getLedgerState() != LedgerState.LEDGER_STATE_LOST;
                 })
                 .collect(Collectors.toSet());
     }
 
-    /** Whether the voter's replica differs from the others, or is one of those of which nobody knows who is right. */
+    /** Whether the voter's replica differs from the majority, or is part of a divergence without a majority. */
     public boolean isOdd(ServerId voter, ManagedShard shard) {
         Divergence divergence = found.get(shard.record().id());
         return divergence != null && divergence.odd().containsKey(voter);
     }
 
     /**
-     * Whether the shard must not be copied now, as the copy would help a wrong replica to a majority: nobody knows which one is
-     * right, or a wrong one leads. Whoever empties the server of one that differs has decided.
+     * Whether the shard must not be copied now, because the copy could give a wrong replica the majority: the correct
+     * replica is unknown, or a wrong one leads. An operator settles an undecided case by draining the server of one of
+     * the differing replicas.
      */
     public boolean isContested(ManagedShard shard) {
         Divergence divergence = found.get(shard.record().id());
@@ -116,13 +118,13 @@ public final class ConsistencyChecker {
             return false;
         }
         if (divergence.isDecided()) {
-            HeartbeatCache.Leader leader = fleet.leaderOf(shard);
+            HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
             return leader != null && divergence.odd().containsKey(leader.server());
         }
         return divergence.odd().keySet().stream().noneMatch(server -> state.stateOf(server) == ServerState.DRAINING);
     }
 
-    /** What a server is to do about replicas of its own that differ; nothing where the shard is being changed. */
+    /** The instructions for a server's diverged replicas; none for a shard with a running operation. */
     public List<Instruction> instructionsFor(ServerId server) {
         List<Instruction> instructions = new ArrayList<>();
         for (Map.Entry<ShardId, Divergence> each : found.entrySet()) {
@@ -140,19 +142,19 @@ public final class ConsistencyChecker {
     }
 
     /**
-     * One replica of a shard at a time is given up, and only if those that are well are a majority without it: it has no vote
-     * until it was made anew, and those that agreed may be silent by now. One that has to stay must not lead meanwhile, as
-     * clients are told, and new replicas are given, what the leader has.
+     * Discards one replica of a shard at a time, and only if the healthy replicas form a majority without it: it cannot
+     * vote until it is rebuilt, and the replicas that agreed may have become unresponsive. A diverged replica that has
+     * to stay must not lead, because clients and new replicas get their data from the leader.
      */
     private List<Instruction> remedies(ServerId server, ManagedShard shard, Divergence divergence, DigestAt wrong) {
         List<ServerId> voters = shard.record().voters();
         List<ServerId> others = voters.stream()
-                .filter(voter -> !voter.equals(server) && isWell.test(voter, shard))
+                .filter(voter -> !voter.equals(server) && isHealthy.test(voter, shard))
                 .toList();
         if (server.equals(divergence.odd().firstKey()) && 2 * others.size() > voters.size()) {
             return List.of(Instructions.giveUp(shard, wrong));
         }
-        HeartbeatCache.Leader leader = fleet.leaderOf(shard);
+        HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
         boolean isLeading = leader != null && leader.server().equals(server);
         return others.stream()
                 .filter(other -> isLeading && !divergence.odd().containsKey(other))
@@ -161,7 +163,7 @@ public final class ConsistencyChecker {
                 .toList();
     }
 
-    /** Shards about which nothing is done, as there is no telling which of their replicas is right. */
+    /** Shards on which the manager takes no action because it cannot tell which replica is right. */
     public List<Disagreement> disagreements() {
         return found.entrySet().stream()
                 .filter(each -> !each.getValue().isDecided())
@@ -181,7 +183,7 @@ public final class ConsistencyChecker {
         return disagreement.build();
     }
 
-    /** What people have to know: sentences, not all of very many. */
+    /** A bounded number of human-readable notices about divergences. */
     public List<String> notices() {
         return found.entrySet().stream()
                 .limit(NOTICES_MOST)
@@ -194,11 +196,12 @@ public final class ConsistencyChecker {
                 ", ", divergence.odd().keySet().stream().map(this::label).toList());
         return divergence.isDecided()
                 ? "The replica of shard " + shard + " on " + who + " differs from the others at index "
-                        + divergence.index() + "; it is made anew as soon as the others are a majority without it."
+                        + divergence.index()
+                        + "; it will be rebuilt as soon as the other replicas form a majority without it."
                 : "The replicas of shard " + shard + " on " + who + " differ from each other at index "
                         + divergence.index()
-                        + " and no majority agrees: nothing is done about it. Keep the data directories, and see"
-                        + " ringkv doctor.";
+                        + " and no majority agrees, so the manager takes no action. Keep the data directories"
+                        + " and run ringkv doctor.";
     }
 
     private String label(ServerId server) {

@@ -12,11 +12,11 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Brings leadership of newly placed shards to where placement wants it, then leaves it alone for ever.
+ * Moves the leadership of newly placed shards to the servers that the initial placement chose, once.
  *
- * <p>All voters of a group have equal priority, so the first election may make any of them leader. The leader is asked to
- * hand over, a bounded number of times; a shard counts as settled when the wanted server leads, the tries are used up, or
- * patience ends. Soft state of one leadership; belongs to the control thread.
+ * <p>All voters of a group have equal priority, so any of them may win the first election. The leader is asked to
+ * transfer leadership a bounded number of times. A shard counts as settled when the chosen server leads, the attempts
+ * are used up, or the timeout expires. Soft state of one leader term; confined to the control thread.
  */
 public final class FirstLeaders {
 
@@ -28,11 +28,11 @@ public final class FirstLeaders {
     }
 
     /** Those of the unsettled shards that need no more moving. */
-    public List<ShardId> settled(List<ManagedShard> unsettled, HeartbeatCache fleet, long nowMillis) {
+    public List<ShardId> settled(List<ManagedShard> unsettled, HeartbeatCache heartbeats, long nowMillis) {
         List<ShardId> settled = new ArrayList<>();
         for (ManagedShard shard : unsettled) {
             ShardId id = shard.record().id();
-            HeartbeatCache.Leader leader = fleet.leaderOf(shard);
+            HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
             if (leader != null) {
                 Progress of = progress.computeIfAbsent(id, absent -> new Progress(nowMillis));
                 if (leader.server().equals(shard.firstLeader()) || isGivenUp(of, nowMillis)) {
@@ -46,19 +46,19 @@ public final class FirstLeaders {
     private boolean isGivenUp(Progress of, long nowMillis) {
         boolean triesUsedUp =
                 of.tries >= settings.leaderTries() && nowMillis - of.lastTry >= settings.leaderTryMillis();
-        return triesUsedUp || nowMillis - of.ledSince >= settings.leaderPatienceMillis();
+        return triesUsedUp || nowMillis - of.ledSince >= settings.leaderTimeoutMillis();
     }
 
     /**
      * Shards led by this server that it should hand over now; each counts as a try.
      *
      * @param shards shards of which the server has a replica
-     * @param isHeard whether a server is heard
+     * @param isHeard whether a server sends heartbeats
      */
     public List<ManagedShard> toHandOver(
             ServerId server,
             List<ManagedShard> shards,
-            HeartbeatCache fleet,
+            HeartbeatCache heartbeats,
             Predicate<ServerId> isHeard,
             long nowMillis) {
         List<ManagedShard> handOver = new ArrayList<>();
@@ -66,11 +66,11 @@ public final class FirstLeaders {
             if (shard.settled() || shard.firstLeader().equals(server)) {
                 continue;
             }
-            HeartbeatCache.Leader leader = fleet.leaderOf(shard);
+            HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
             if (leader != null
                     && leader.server().equals(server)
                     && isHeard.test(shard.firstLeader())
-                    && HeartbeatCache.isHealthy(fleet.replica(shard.firstLeader(), shard))
+                    && HeartbeatCache.isHealthy(heartbeats.replica(shard.firstLeader(), shard))
                     && isTimeForATry(shard.record().id(), nowMillis)) {
                 handOver.add(shard);
             }

@@ -30,24 +30,24 @@ import io.ringkv.rpc.VoterAddress;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Makes the messages that tell a server what to do. Stateless. */
+/** Builds the instruction messages that the manager sends to servers. Stateless. */
 public final class Instructions {
 
     private Instructions() {}
 
     /**
-     * Replicas of first placement that the server does not report yet. Repeated with every heartbeat until it does: from
-     * then on its ledger knows the incarnation and would refuse. Replicas that were moved are never created so: a server
-     * that lost one must not come back as if it had never voted.
+     * Replicas of the initial placement that the server does not report yet. Repeated with every heartbeat until it
+     * does: from then on its ledger knows the incarnation and would refuse. Replicas that were moved are never created
+     * so: a server that lost one must not come back as if it had never voted.
      *
      * @param shards shards of which the server should have a replica
      * @param most how many at most
      */
     public static List<Instruction> missingReplicas(
-            ServerId server, List<ManagedShard> shards, ClusterState state, HeartbeatCache fleet, int most) {
+            ServerId server, List<ManagedShard> shards, ClusterState state, HeartbeatCache heartbeats, int most) {
         List<Instruction> missing = new ArrayList<>();
         for (ManagedShard shard : shards) {
-            if (missing.size() < most && shard.isAsFirstPlaced() && fleet.replica(server, shard) == null) {
+            if (missing.size() < most && shard.isAsFirstPlaced() && heartbeats.replica(server, shard) == null) {
                 missing.add(create(state, shard));
             }
         }
@@ -92,7 +92,7 @@ public final class Instructions {
                 .setShard(shard.record().id().value())
                 .setGroupId(IdMessages.toBytes(shard.record().group()))
                 .setIncarnation(shard.record().incarnation())
-                // Whatever the server has obeyed before is not above it.
+                // No epoch that the server has accepted before is higher than this.
                 .setReplicaEpoch(shard.reservedEpoch());
     }
 
@@ -128,15 +128,15 @@ public final class Instructions {
     }
 
     /**
-     * The replica of a shard that was recovered with loss and that its server does not report yet: to be made of what it
-     * holds of the former incarnation. Repeated until its ledger has the new one.
+     * Instructions to create the first replica of a shard that is recovered with data loss, from the server's replica
+     * of the previous incarnation. Repeated until the server's ledger has the new replica.
      */
     public static List<Instruction> recoveries(
-            ServerId server, List<ManagedShard> shards, ClusterState state, HeartbeatCache fleet) {
+            ServerId server, List<ManagedShard> shards, ClusterState state, HeartbeatCache heartbeats) {
         List<Instruction> recoveries = new ArrayList<>();
         for (ManagedShard shard : shards) {
             GroupId former = shard.formerGroup();
-            if (former != null && isBeingRecovered(shard, fleet) && fleet.replica(server, former) != null) {
+            if (former != null && isBeingRecovered(shard, heartbeats) && heartbeats.replica(server, former) != null) {
                 recoveries.add(about(shard)
                         .setRecover(RecoverReplica.newBuilder()
                                 .setFormerGroupId(IdMessages.toBytes(former))
@@ -152,16 +152,16 @@ public final class Instructions {
     }
 
     /** Whether the first replica of a shard that was recovered with loss is still to be made, as far as its server has said. */
-    public static boolean isBeingRecovered(ManagedShard shard, HeartbeatCache fleet) {
+    public static boolean isBeingRecovered(ManagedShard shard, HeartbeatCache heartbeats) {
         List<ServerId> voters = shard.record().voters();
         if (shard.formerGroup() == null || voters.size() != 1) {
             return false;
         }
-        ReplicaReport made = fleet.replica(voters.get(0), shard);
+        ReplicaReport made = heartbeats.replica(voters.get(0), shard);
         return made == null || made.getLedgerState() == LedgerState.LEDGER_STATE_PREPARED;
     }
 
-    /** Give up a replica whose state is not that of the others. */
+    /** Discard a replica whose state differs from the others. */
     static Instruction giveUp(ManagedShard shard, DigestAt diverged) {
         return about(shard)
                 .setGiveUp(GiveUpReplica.newBuilder().setDiverged(diverged))
@@ -173,16 +173,16 @@ public final class Instructions {
      *
      * @param configuration committed configuration without the server, the newest that is known
      */
-    static Instruction clean(ManagedShard shard, PendingDeletion cleaning, VoterConfiguration configuration) {
+    static Instruction clean(ManagedShard shard, PendingDeletion deletion, VoterConfiguration configuration) {
         CleanReplica.Builder clean = CleanReplica.newBuilder()
                 .setConfigurationIndex(configuration.index())
                 .setConfigurationTerm(configuration.term());
         configuration.voters().forEach(voter -> clean.addVoters(voter.value()));
-        boolean isPresent = cleaning.group().equals(shard.record().group());
+        boolean isPresent = deletion.group().equals(shard.record().group());
         return about(shard)
                 .setIncarnation(shard.record().incarnation() - (isPresent ? 0 : 1))
-                .setGroupId(IdMessages.toBytes(cleaning.group()))
-                .setReplicaEpoch(cleaning.epoch())
+                .setGroupId(IdMessages.toBytes(deletion.group()))
+                .setReplicaEpoch(deletion.epoch())
                 .setClean(clean)
                 .build();
     }

@@ -20,12 +20,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Drives running operations: proposes what reports show, and gives servers the instructions of the present steps. All it
- * remembers is since when each operation has been at its step, as this leadership has seen it. Belongs to the control thread.
+ * Drives running operations: proposes step transitions based on reports, and gives servers the instructions for the
+ * current steps. Its only state is when this leader first saw each operation at its current step. Confined to the
+ * control thread.
  */
 public final class OperationController {
 
-    private final ShardObserver sightings;
+    private final ShardObserver observer;
     private final Predicate<ManagedShard> isContested;
     private final OperationSettings settings;
     private final Proposals proposals;
@@ -45,14 +46,14 @@ public final class OperationController {
     /** Since when an operation has been as it is. */
     private record Clock(long changes, long sinceMillis) {}
 
-    /** @param isContested whether a shard must not be copied, as nobody knows which of its replicas is right */
+    /** @param isContested whether a shard must not be copied because the correct replica is unknown */
     public OperationController(
-            ShardObserver sightings,
+            ShardObserver observer,
             Predicate<ManagedShard> isContested,
             OperationSettings settings,
             ClusterState state,
             Proposals proposals) {
-        this.sightings = sightings;
+        this.observer = observer;
         this.isContested = isContested;
         this.settings = settings;
         this.proposals = proposals;
@@ -60,7 +61,7 @@ public final class OperationController {
         update(state);
     }
 
-    /** The log went on. */
+    /** Follows a change of the replicated state. */
     public void update(ClusterState newer) {
         state = newer;
         clocks.keySet().retainAll(newer.operations().running().keySet());
@@ -74,7 +75,7 @@ public final class OperationController {
         concerning = byServer;
     }
 
-    /** Time went on; proposes what follows for all operations. */
+    /** Advances time and proposes what follows for all operations. */
     public void tick(long now) {
         nowMillis = now;
         List.copyOf(state.operations().running().keySet()).forEach(this::drive);
@@ -99,7 +100,7 @@ public final class OperationController {
         return instructions;
     }
 
-    /** What each running operation waits for now, by number: sentences for people. */
+    /** What each running operation is waiting for, by number, as human-readable text. */
     public Map<Long, String> waits() {
         Map<Long, String> waits = new TreeMap<>();
         state.operations()
@@ -130,9 +131,9 @@ public final class OperationController {
 
     private OperationAction next(Operation operation) {
         ManagedShard shard = shardOf(operation);
-        CommittedShardState books = state.booksOf(shard.record().id());
-        if (books == null) {
-            throw new IllegalStateException("shard " + shard.record().id() + " has no books");
+        CommittedShardState committed = state.committedStateOf(shard.record().id());
+        if (committed == null) {
+            throw new IllegalStateException("shard " + shard.record().id() + " has no committed state");
         }
         boolean isPaused = state.operations().paused();
         if (isPaused && operation.isHeldByPause()) {
@@ -141,8 +142,8 @@ public final class OperationController {
         }
         return OperationDriver.next(
                 operation,
-                books,
-                sightings.of(state, shard, operation.order(), isContested.test(shard)),
+                committed,
+                observer.of(state, shard, operation.order(), isContested.test(shard)),
                 nowMillis - clockOf(operation).sinceMillis(),
                 isPaused,
                 settings.driver());

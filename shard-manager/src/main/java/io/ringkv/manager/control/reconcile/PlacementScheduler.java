@@ -37,15 +37,15 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Starts operations by the manager's own rules: mends what is wrong, empties servers that are to go, evens out. Looks every
- * now and then, and starts as much as the limits admit.
+ * Starts operations that repair shards, drain servers and rebalance the cluster. It checks periodically and starts as
+ * many as the limits allow.
  *
- * <p>Careful at the entrance: a manager that has just come to lead waits until every server that should report has done so,
- * or was silent long enough to be suspected; nothing is evened out while servers come and go; a shard on which an operation
- * has failed is left alone for a while, as is one whose first leader is still being moved, that nobody is seen to lead, or of
- * whose replicas nobody knows which are right.
+ * <p>It is cautious about starting. A new leader waits until every expected server has reported or has become suspect.
+ * Rebalancing waits while servers join and leave. A shard is skipped for a while after an operation on it has failed,
+ * and as long as its initial leader is being moved, it has no known leader, or its replicas differ and the correct one
+ * is unknown.
  *
- * <p>Soft state of one leadership. Belongs to the control thread.
+ * <p>Soft state of one leader term. Confined to the control thread.
  */
 public final class PlacementScheduler {
 
@@ -55,8 +55,8 @@ public final class PlacementScheduler {
     private static final long LEADERLESS_MILLIS = 60_000;
 
     private final Map<ShardId, Long> leaderlessSinceMillis = new TreeMap<>();
-    private final HeartbeatCache fleet;
-    private final ShardObserver sightings;
+    private final HeartbeatCache heartbeats;
+    private final ShardObserver observer;
     private final LivenessDetector detector;
     private final ControlSettings settings;
     private final InFlightProposals proposals;
@@ -69,7 +69,7 @@ public final class PlacementScheduler {
 
     private ClusterState state;
 
-    /** What was wrong when it was last looked at. */
+    /** The findings of the last check. */
     private List<Finding> findings = List.of();
 
     private Map<ServerId, Long> presence = Map.of();
@@ -79,15 +79,15 @@ public final class PlacementScheduler {
 
     /** @param faults what is wrong with single replicas of a shard */
     public PlacementScheduler(
-            HeartbeatCache fleet,
-            ShardObserver sightings,
+            HeartbeatCache heartbeats,
+            ShardObserver observer,
             LivenessDetector detector,
             ControlSettings settings,
             ClusterState state,
             InFlightProposals proposals,
             Function<ManagedShard, ReplicaFaults> faults) {
-        this.fleet = fleet;
-        this.sightings = sightings;
+        this.heartbeats = heartbeats;
+        this.observer = observer;
         this.detector = detector;
         this.settings = settings;
         this.proposals = proposals;
@@ -97,7 +97,7 @@ public final class PlacementScheduler {
         state.operations().finished().forEach(operation -> endedSeen.add(operation.number()));
     }
 
-    /** The log went on. */
+    /** Follows a change of the replicated state. */
     public void update(ClusterState newer, long nowMillis) {
         state = newer;
         Set<Long> ended = new TreeSet<>();
@@ -112,7 +112,7 @@ public final class PlacementScheduler {
         holds.goOn(newer.operations().running().values());
     }
 
-    /** What cannot be mended without help: sentences for people, not all of very many. */
+    /** A bounded number of human-readable notices about problems that need an operator. */
     public List<String> notices() {
         return findings.stream()
                 .filter(finding -> finding.needsPlace()
@@ -123,7 +123,7 @@ public final class PlacementScheduler {
                 .toList();
     }
 
-    /** Time went on. */
+    /** Advances time. */
     public void tick(long nowMillis) {
         notePresence(nowMillis);
         if (!state.isPlaced()
@@ -138,7 +138,7 @@ public final class PlacementScheduler {
         Map<ShardId, ServerId> lost = lostVoters();
         PlacementView view = PlacementViews.of(
                 state,
-                fleet,
+                heartbeats,
                 detector,
                 faults,
                 this::isAvoided,
@@ -162,8 +162,8 @@ public final class PlacementScheduler {
     }
 
     /**
-     * Whether something may start that is not in the books yet, so that more would be started than the limits allow: what is
-     * proposed, and what failed since the last look and may have been logged all the same.
+     * Whether an operation may be starting that is not in the replicated state yet, so that starting more could exceed
+     * the limits: a proposal is in flight, or one has failed since the last check and may still have been appended.
      */
     private boolean isAnythingStarting() {
         boolean hasFailed = proposals.failures() != failuresSeen;
@@ -172,11 +172,11 @@ public final class PlacementScheduler {
         return hasFailed || !starting.isEmpty();
     }
 
-    /** When servers last came, went, or started anew: what is uneven then may be even again in a moment. */
+    /** Notes when a server last joined, left or restarted: an imbalance at such a time may disappear by itself. */
     private void notePresence(long nowMillis) {
         Map<ServerId, Long> present = new TreeMap<>();
         for (RegisteredServer server : state.servers().values()) {
-            HeartbeatRequest latest = fleet.latest(server.record().id());
+            HeartbeatRequest latest = heartbeats.latest(server.record().id());
             if (latest != null && detector.isHeard(server.record().id())) {
                 present.put(server.record().id(), latest.getBootId());
             }
@@ -191,10 +191,10 @@ public final class PlacementScheduler {
         return nowMillis >= settings.liveness().suspectMillis()
                 || state.servers().values().stream()
                         .filter(server -> server.record().state() != ServerState.DOWN && server.isPresent())
-                        .allMatch(server -> fleet.latest(server.record().id()) != null);
+                        .allMatch(server -> heartbeats.latest(server.record().id()) != null);
     }
 
-    /** Whether copies to this server fail again and again, as of the last look. */
+    /** Whether copies to this server fail repeatedly, as of the last look. */
     public boolean isAvoided(ServerId server) {
         return holds.isAvoided(server, lookedMillis);
     }
@@ -202,7 +202,7 @@ public final class PlacementScheduler {
     private void noteLeaders(long nowMillis) {
         leaderlessSinceMillis.keySet().retainAll(state.shards().keySet());
         state.shards().forEach((id, shard) -> {
-            if (sightings.leader(shard) == null) {
+            if (observer.leader(shard) == null) {
                 leaderlessSinceMillis.putIfAbsent(id, nowMillis);
             } else {
                 leaderlessSinceMillis.remove(id);
@@ -210,7 +210,7 @@ public final class PlacementScheduler {
         });
     }
 
-    /** No repair can begin there, and nothing else is to wait for it. */
+    /** No repair can start on such a shard, and other work must not wait for it. */
     private boolean isLeaderless(ShardId shard, long nowMillis) {
         Long since = leaderlessSinceMillis.get(shard);
         return since != null && nowMillis - since >= LEADERLESS_MILLIS;
@@ -227,7 +227,7 @@ public final class PlacementScheduler {
     }
 
     private boolean isGoneOrFull(ServerId server) {
-        HeartbeatRequest latest = fleet.latest(server);
+        HeartbeatRequest latest = heartbeats.latest(server);
         ServerState logged = state.stateOf(server);
         return logged == ServerState.DOWN || logged == ServerState.REMOVED || (latest != null && latest.getReadOnly());
     }
@@ -240,21 +240,21 @@ public final class PlacementScheduler {
                 || faults.apply(known).isContested();
     }
 
-    /** Whether there is a leader to carry it out, and the target is free of what it had before. */
+    /** Whether the shard has a leader to carry out the change, and the target has deleted its old replica. */
     private boolean canStart(ShardChange proposal, long nowMillis) {
         ManagedShard shard = state.shards().get(proposal.shard());
         ServerId target = proposal.target();
         return shard != null
-                && sightings.leader(shard) != null
+                && observer.leader(shard) != null
                 && !holds.isHeld(proposal.shard(), proposal.kind(), nowMillis)
                 && (target == null || isFree(target, shard));
     }
 
-    /** What it has of a former incarnation could not be deleted any more once it is a voter. */
+    /** A replica of a previous incarnation could no longer be deleted once the server is a voter. */
     private boolean isFree(ServerId target, ManagedShard shard) {
         GroupId former = shard.formerGroup();
-        ReplicaReport left = former == null ? null : fleet.replica(target, former);
-        return state.operations().cleaning(shard.record().id(), target) == null
+        ReplicaReport left = former == null ? null : heartbeats.replica(target, former);
+        return state.operations().deletion(shard.record().id(), target) == null
                 && (left == null || left.getLedgerState() == LedgerState.LEDGER_STATE_REMOVED);
     }
 
@@ -276,8 +276,9 @@ public final class PlacementScheduler {
     }
 
     /**
-     * A server that lives but has lost the files of a replica does not show as dead. The replica must leave the shard before
-     * it may be made anew; that leaves the shard no worse off, as a voter without memory is of no use to it.
+     * Removes voters that have lost their files; their servers are alive and so are never declared DOWN. Such a replica
+     * must leave the shard before it can be rebuilt. The shard is no worse off, because a voter without its log is
+     * useless to it.
      */
     private void startRemovalOf(Map<ShardId, ServerId> lost, long nowMillis) {
         lost.forEach((shard, voter) -> {
@@ -285,18 +286,18 @@ public final class PlacementScheduler {
             if (known != null
                     && state.operations().of(shard) == null
                     && !isOnHold(shard, nowMillis)
-                    && sightings.leader(known) != null) {
+                    && observer.leader(known) != null) {
                 start(
                         shard,
                         OperationKind.REMOVE_REPLICA,
                         voter,
                         null,
-                        "renew-lost: the server has lost the files of its replica, which is to be made anew");
+                        "renew-lost: the server has lost the files of its replica, which will be rebuilt");
             }
         });
     }
 
-    /** Of each shard that has such, the first voter that has lost its files, if the others can do without it. */
+    /** For each shard, the first voter that has lost its files, provided that the other voters can do without it. */
     private Map<ShardId, ServerId> lostVoters() {
         Map<ShardId, ServerId> lostVoters = new TreeMap<>();
         for (ManagedShard shard : state.shards().values()) {
@@ -312,7 +313,7 @@ public final class PlacementScheduler {
     }
 
     private boolean hasLost(ServerId voter, ManagedShard shard) {
-        ReplicaReport report = fleet.replica(voter, shard);
+        ReplicaReport report = heartbeats.replica(voter, shard);
         RegisteredServer server = state.servers().get(voter);
         return report != null
                 && report.getLedgerState() == LedgerState.LEDGER_STATE_LOST

@@ -26,28 +26,30 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether first placement can be made now, and what it is; else what it waits for.
+ * The initial placement of the shards, or the reason why it cannot be made yet.
  *
  * @param command the placement, null if it waits
- * @param waitsFor what it waits for, for people; empty if it can be made
+ * @param waitsFor what it waits for, as human-readable text; empty if it can be made
  */
 public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
 
     /**
-     * Looks at a cluster that is not placed. A server counts once it is ACTIVE, heard, and not about to stop. If any server
-     * holds replicas already, no placement is made at all: then this log is not the one by which they came to be.
+     * Checks a cluster whose shards are not placed yet. A server counts once it is ACTIVE, responsive and not shutting
+     * down. If any server already holds replicas, no placement is made at all, because they were created from a
+     * different manager log.
      *
      * @param groups gives a new random group id with each call
      */
     public static PlacementStep look(
-            ClusterState state, HeartbeatCache fleet, Predicate<ServerId> isHeard, Supplier<GroupId> groups) {
-        ClusterSettings settings = state.requireFounding().settings();
+            ClusterState state, HeartbeatCache heartbeats, Predicate<ServerId> isHeard, Supplier<GroupId> groups) {
+        ClusterSettings settings = state.requireBootstrapRecord().settings();
         List<RegisteredServer> ready = new ArrayList<>();
         for (RegisteredServer server : state.servers().values()) {
-            HeartbeatRequest latest = fleet.latest(server.record().id());
+            HeartbeatRequest latest = heartbeats.latest(server.record().id());
             if (latest != null && latest.getReplicasCount() > 0) {
                 return waiting("Server " + server.record().label() + " holds " + latest.getReplicasCount()
-                        + " replicas of shards that this manager has not placed; no first placement is made.");
+                        + " replicas of shards that this manager has not placed, so it will not make the initial"
+                        + " placement.");
             }
             if (latest != null
                     && !latest.getStopping()
@@ -57,17 +59,18 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
             }
         }
         if (ready.size() < settings.expectedServers()) {
-            return waiting("First placement waits for servers: " + ready.size() + " of " + settings.expectedServers()
-                    + " have joined.");
+            return waiting("Initial placement is waiting for servers: " + ready.size() + " of "
+                    + settings.expectedServers() + " have joined.");
         }
         Map<String, String> labels = new TreeMap<>();
         for (RegisteredServer server : ready) {
             String other =
                     labels.put(server.record().raftAddress(), server.record().label());
             if (other != null) {
-                // One of them was replaced by the other and is not silent for long enough to show.
-                return waiting("Servers " + other + " and " + server.record().label() + " say that they are both at "
-                        + server.record().raftAddress() + "; first placement waits until one is silent.");
+                // One of them has replaced the other, which has not missed enough heartbeats yet for that to show.
+                return waiting("Servers " + other + " and " + server.record().label() + " both report the address "
+                        + server.record().raftAddress()
+                        + "; initial placement waits until one of them stops sending heartbeats.");
             }
         }
         return new PlacementStep(place(state, ready, groups), "");
@@ -78,7 +81,7 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
     }
 
     private static PlaceShards place(ClusterState state, List<RegisteredServer> servers, Supplier<GroupId> groups) {
-        Ring ring = Ring.equalArcs(state.requireFounding().settings().shards());
+        Ring ring = Ring.equalArcs(state.requireBootstrapRecord().settings().shards());
         List<Candidate> candidates = servers.stream()
                 .map(server ->
                         new Candidate(server.record().id(), server.record().zone()))

@@ -24,7 +24,7 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Puts together what the planner looks at: what is logged, who is heard, and what servers report. Stateless. */
+/** Builds the planner's input from the replicated state, server liveness and heartbeats. Stateless. */
 public final class PlacementViews {
 
     private PlacementViews() {}
@@ -33,24 +33,24 @@ public final class PlacementViews {
      * The cluster at this instant.
      *
      * @param faults what is wrong with single replicas of a shard
-     * @param isAvoided servers to which copies fail again and again
+     * @param isAvoided servers to which copies fail repeatedly
      * @param isOnHold shards for which nothing is to be proposed for now
      */
     public static PlacementView of(
             ClusterState state,
-            HeartbeatCache fleet,
+            HeartbeatCache heartbeats,
             LivenessDetector detector,
             Function<ManagedShard, ReplicaFaults> faults,
             Predicate<ServerId> isAvoided,
             Predicate<ShardId> isOnHold) {
         List<ServerView> servers = state.servers().values().stream()
-                .map(server -> server(server, fleet.latest(server.record().id()), detector, isAvoided))
+                .map(server -> server(server, heartbeats.latest(server.record().id()), detector, isAvoided))
                 .toList();
         Map<ShardId, Operation> operations = state.operations().byShard();
         List<ShardView> shards = state.shards().values().stream()
                 .map(shard -> shard(
                         shard,
-                        fleet,
+                        heartbeats,
                         operations.get(shard.record().id()),
                         isOnHold.test(shard.record().id()),
                         faults.apply(shard)))
@@ -81,14 +81,14 @@ public final class PlacementViews {
 
     private static ShardView shard(
             ManagedShard shard,
-            HeartbeatCache fleet,
+            HeartbeatCache heartbeats,
             @Nullable Operation operation,
             boolean isOnHold,
             ReplicaFaults faults) {
-        HeartbeatCache.Leader leader = fleet.leaderOf(shard);
+        HeartbeatCache.Leader leader = heartbeats.leaderOf(shard);
         ServerId leading = leader == null ? null : leader.server();
         long bytes = leader == null
-                ? bytesOfVoters(shard, fleet)
+                ? bytesOfVoters(shard, heartbeats)
                 : Math.max(0, leader.report().getDataBytes());
         return new ShardView(
                 shard.record().id(),
@@ -104,10 +104,10 @@ public final class PlacementViews {
      * The most that any voter reports: a shard without a leader is as large as before. If it counted as nothing, its servers
      * would seem to have room, and every election could start a move.
      */
-    private static long bytesOfVoters(ManagedShard shard, HeartbeatCache fleet) {
+    private static long bytesOfVoters(ManagedShard shard, HeartbeatCache heartbeats) {
         long most = 0;
         for (ServerId voter : shard.record().voters()) {
-            ReplicaReport report = fleet.replica(voter, shard);
+            ReplicaReport report = heartbeats.replica(voter, shard);
             most = Math.max(most, report == null ? 0 : report.getDataBytes());
         }
         return most;

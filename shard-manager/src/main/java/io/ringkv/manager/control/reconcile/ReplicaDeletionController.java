@@ -28,43 +28,44 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has replicas deleted that do not vote: tells their servers whenever they report, until they report that it is done; and
- * finds those that nobody knows of, such as one whose preparation arrived after all was over. Belongs to the control thread.
+ * Deletes replicas that are no longer voters, by repeating the instruction with every heartbeat until the server
+ * confirms it. Also finds stray replicas, such as one whose prepare instruction arrived after its operation had ended.
+ * Confined to the control thread.
  */
 public final class ReplicaDeletionController {
 
     private static final String ABSENT = "ABSENT";
 
-    private final HeartbeatCache fleet;
-    private final ShardObserver sightings;
+    private final HeartbeatCache heartbeats;
+    private final ShardObserver observer;
     private final OperationController.Proposals proposals;
     private ClusterState state;
     private Map<ServerId, List<PendingDeletion>> byServer = Map.of();
 
     public ReplicaDeletionController(
-            HeartbeatCache fleet,
-            ShardObserver sightings,
+            HeartbeatCache heartbeats,
+            ShardObserver observer,
             ClusterState state,
             OperationController.Proposals proposals) {
-        this.fleet = fleet;
-        this.sightings = sightings;
+        this.heartbeats = heartbeats;
+        this.observer = observer;
         this.proposals = proposals;
         this.state = state;
         update(state);
     }
 
-    /** The log went on. */
+    /** Follows a change of the replicated state. */
     public void update(ClusterState newer) {
         state = newer;
         Map<ServerId, List<PendingDeletion>> sorted = new TreeMap<>();
-        for (PendingDeletion cleaning : newer.operations().cleanings()) {
-            sorted.computeIfAbsent(cleaning.server(), first -> new ArrayList<>())
-                    .add(cleaning);
+        for (PendingDeletion deletion : newer.operations().deletions()) {
+            sorted.computeIfAbsent(deletion.server(), first -> new ArrayList<>())
+                    .add(deletion);
         }
         byServer = sorted;
     }
 
-    /** Time went on: nothing is to be expected of servers that were removed. */
+    /** Drops the pending deletions of removed servers, which will never confirm them. */
     public void tick() {
         for (Map.Entry<ServerId, List<PendingDeletion>> entry : byServer.entrySet()) {
             if (state.stateOf(entry.getKey()) == ServerState.REMOVED) {
@@ -75,42 +76,42 @@ public final class ReplicaDeletionController {
 
     /** A server has reported. */
     public void reported(ServerId server, HeartbeatRequest heartbeat) {
-        for (PendingDeletion cleaning : byServer.getOrDefault(server, List.of())) {
-            ReplicaReport report = fleet.replica(server, cleaning.group());
+        for (PendingDeletion deletion : byServer.getOrDefault(server, List.of())) {
+            ReplicaReport report = heartbeats.replica(server, deletion.group());
             if (report == null) {
                 continue;
             }
-            if (isDone(report, cleaning)) {
-                confirm(cleaning);
-            } else if (report.getLedgerReplicaEpoch() >= cleaning.epoch()
+            if (isDone(report, deletion)) {
+                confirm(deletion);
+            } else if (report.getLedgerReplicaEpoch() >= deletion.epoch()
                     && report.getLedgerState() != LedgerState.LEDGER_STATE_REMOVED) {
-                orderAbove(cleaning, report);
+                orderAbove(deletion, report);
             }
         }
         heartbeat.getReplicasList().forEach(report -> lookForStray(server, report));
     }
 
-    private static boolean isDone(ReplicaReport report, PendingDeletion cleaning) {
+    private static boolean isDone(ReplicaReport report, PendingDeletion deletion) {
         return report.getLedgerState() == LedgerState.LEDGER_STATE_REMOVED
-                && report.getLedgerReplicaEpoch() >= cleaning.epoch()
+                && report.getLedgerReplicaEpoch() >= deletion.epoch()
                 && report.getLifeCycle().equals(ABSENT);
     }
 
-    private void confirm(PendingDeletion cleaning) {
+    private void confirm(PendingDeletion deletion) {
         proposals.propose(
-                subject(cleaning.shard(), cleaning.server()),
-                new ConfirmDeletion(cleaning.shard(), cleaning.server(), cleaning.epoch()));
+                subject(deletion.shard(), deletion.server()),
+                new ConfirmDeletion(deletion.shard(), deletion.server(), deletion.epoch()));
     }
 
     private static String subject(ShardId shard, ServerId server) {
         return "clean " + shard + " at " + server;
     }
 
-    /** The server has obeyed a higher epoch than the one it is to be told: it would refuse for ever. */
-    private void orderAbove(PendingDeletion cleaning, ReplicaReport report) {
-        ManagedShard shard = state.shards().get(cleaning.shard());
-        if (shard != null && shard.record().group().equals(cleaning.group())) {
-            order(shard, cleaning.server(), report, false);
+    /** The server has accepted a higher epoch than that of the pending deletion, and would refuse it indefinitely. */
+    private void orderAbove(PendingDeletion deletion, ReplicaReport report) {
+        ManagedShard shard = state.shards().get(deletion.shard());
+        if (shard != null && shard.record().group().equals(deletion.group())) {
+            order(shard, deletion.server(), report, false);
         }
     }
 
@@ -132,7 +133,7 @@ public final class ReplicaDeletionController {
             return;
         }
         ShardId id = shard.record().id();
-        if (state.operations().of(id) == null && state.operations().cleaning(id, server) == null) {
+        if (state.operations().of(id) == null && state.operations().deletion(id, server) == null) {
             order(shard, server, report, isOfFormer);
         }
     }
@@ -153,7 +154,7 @@ public final class ReplicaDeletionController {
 
     /** The committed configuration that the shard's leader reports, if the server is not in it. */
     private @Nullable VoterConfiguration settledWithout(ServerId server, ManagedShard shard) {
-        LeaderObservation leader = sightings.leader(shard);
+        LeaderObservation leader = observer.leader(shard);
         return leader == null
                         || !leader.isSettled()
                         || leader.staged() != null
@@ -169,25 +170,28 @@ public final class ReplicaDeletionController {
      */
     public List<Instruction> instructionsFor(ServerId server, int most) {
         List<Instruction> instructions = new ArrayList<>();
-        for (PendingDeletion cleaning : byServer.getOrDefault(server, List.of())) {
-            ManagedShard shard = state.shards().get(cleaning.shard());
+        for (PendingDeletion deletion : byServer.getOrDefault(server, List.of())) {
+            ManagedShard shard = state.shards().get(deletion.shard());
             if (shard != null && instructions.size() < most && isDispensable(shard, server)) {
-                instructions.add(Instructions.clean(shard, cleaning, newest(cleaning, shard)));
+                instructions.add(Instructions.clean(shard, deletion, newest(deletion, shard)));
             }
         }
         return instructions;
     }
 
     /**
-     * Whether the shard can do without all that is to be deleted of it. Without a leader it may be the best that is left; and while
-     * another replica is being made in its place there is one less than there should be.
+     * Whether the shard can do without its replicas that are pending deletion. If it has no leader, one of them may be
+     * the best copy left; and while a replacement is being built, the shard is one replica short.
      */
     private boolean isDispensable(ManagedShard shard, ServerId server) {
         Operation running = state.operations().of(shard.record().id());
-        return (running == null || !isMakingOne(running, shard, server)) && sightings.leader(shard) != null;
+        return (running == null || !isMakingOne(running, shard, server)) && observer.leader(shard) != null;
     }
 
-    /** Whether another server is to get one. What an attempt has left at its target goes first, as the next one makes it anew. */
+    /**
+     * Whether a replica is being built on another server. What a failed attempt left on its target is deleted first,
+     * because the next attempt recreates it.
+     */
     private static boolean isMakingOne(Operation running, ManagedShard shard, ServerId server) {
         ServerId target = running.order().target();
         return target != null
@@ -195,13 +199,16 @@ public final class ReplicaDeletionController {
                 && !shard.record().voters().contains(target);
     }
 
-    /** Every election writes the configuration anew; what the replica knows may lie above the one that was ordered by. */
-    private VoterConfiguration newest(PendingDeletion cleaning, ManagedShard shard) {
-        VoterConfiguration ordered = cleaning.configuration();
-        if (!shard.record().group().equals(cleaning.group())) {
+    /**
+     * Every election rewrites the configuration, so the replica may know a later one than the deletion was ordered
+     * with.
+     */
+    private VoterConfiguration newest(PendingDeletion deletion, ManagedShard shard) {
+        VoterConfiguration ordered = deletion.configuration();
+        if (!shard.record().group().equals(deletion.group())) {
             return ordered;
         }
-        VoterConfiguration present = settledWithout(cleaning.server(), shard);
+        VoterConfiguration present = settledWithout(deletion.server(), shard);
         return present != null
                         && present.isAfter(ordered)
                         && Set.copyOf(present.voters())

@@ -15,14 +15,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Which shards are left alone for a while, because an operation on them has failed or was cancelled. A leader transfer that
- * has failed says nothing against a repair, so it only holds back further transfers: transfers to a server that has just died
- * would else keep its shards from being repaired. And which servers are avoided as targets: one that looks well and takes no copy
- * has the fewest replicas, and would be chosen for ever. Pure but for its own state; used by one thread.
+ * Tracks backoffs after failed or cancelled operations, for shards and for target servers.
+ *
+ * <p>A shard is skipped for a while after an operation on it has failed or was cancelled. A failed leader transfer
+ * delays only further transfers; otherwise transfers to a server that has just died would block the repair of its
+ * shards. A server to which copies fail is avoided as a target; otherwise it would always be chosen, because it looks
+ * healthy and has the fewest replicas. Pure except for its own state; not thread-safe.
  */
 final class RetryBackoff {
 
-    /** A shard on which somebody cancelled an operation is left alone so many times as long as after a failure. */
+    /** The backoff after a cancellation is this many times that after a failure. */
     private static final int CANCELLED_FACTOR = 10;
 
     /** A server is avoided for longer than the shard is left alone, each time for twice as long, up to 64 times. */
@@ -33,22 +35,27 @@ final class RetryBackoff {
     private final long retryAfterMillis;
     private final Map<ShardId, Long> allUntilMillis = new TreeMap<>();
     private final Map<ShardId, Long> transfersUntilMillis = new TreeMap<>();
-    /** Whoever cancelled a move or a transfer has said nothing against a repair that was not needed then. */
+    /**
+     * Shards whose backoff ends when they need repair: cancelling a move or transfer says nothing against a later
+     * repair.
+     */
     private final Set<ShardId> untilDamaged = new TreeSet<>();
 
     private final Map<ServerId, Failures> targets = new TreeMap<>();
 
-    /** Numbers of operations that have come to their target in the present attempt: before, nothing depends on it. */
+    /**
+     * Operations that have involved their target in the current attempt; earlier failures are not the target's fault.
+     */
     private final Set<Long> atTarget = new TreeSet<>();
 
-    /** Copies to a server that failed, with none between that succeeded. */
+    /** Consecutive failed copies to a server. */
     private record Failures(int count, long untilMillis) {}
 
     RetryBackoff(long retryAfterMillis) {
         this.retryAfterMillis = retryAfterMillis;
     }
 
-    /** These operations go on. */
+    /** Notes the progress of the running operations. */
     void goOn(Collection<Operation> running) {
         Set<Long> numbers = running.stream().map(Operation::number).collect(Collectors.toSet());
         atTarget.retainAll(numbers);
@@ -78,7 +85,7 @@ final class RetryBackoff {
             case FAILED ->
                 (isTransfer ? transfersUntilMillis : allUntilMillis).put(shard, nowMillis + retryAfterMillis);
             case CANCELLED -> {
-                // A recovery ends what was under way, too, and then repair is urgent.
+                // A recovery ends what was in progress, too, and then repair is urgent.
                 if (operation.undoGoal() == UndoGoal.CANCEL) {
                     allUntilMillis.put(shard, nowMillis + CANCELLED_FACTOR * retryAfterMillis);
                     if (isTransfer || operation.order().kind() == OperationKind.MOVE_REPLICA) {
@@ -96,7 +103,10 @@ final class RetryBackoff {
         }
     }
 
-    /** One that failed before all attempts were made had become pointless for other reasons, such as the return of its source. */
+    /**
+     * An operation that failed before its last attempt became pointless for another reason, such as the return of its
+     * source.
+     */
     private void endedAt(ServerId target, Operation operation, long nowMillis) {
         if (operation.status() == OperationStatus.DONE) {
             targets.remove(target);
@@ -109,7 +119,7 @@ final class RetryBackoff {
         }
     }
 
-    /** Whether copies to this server fail again and again, so that others are to be chosen for a while. */
+    /** Whether copies to this server fail repeatedly, so that others are to be chosen for a while. */
     boolean isAvoided(ServerId target, long nowMillis) {
         Failures failures = targets.get(target);
         return failures != null && failures.untilMillis > nowMillis;

@@ -1,10 +1,10 @@
 package io.ringkv.manager.membership.roster;
 
-/** What became of a change of members. */
+/** The phase of a membership change. */
 public enum ChangePhase {
-    /** It is under way. */
+    /** It is in progress. */
     BEGUN,
-    /** It is given up. */
+    /** It is being aborted. */
     UNDOING,
     /** It took effect. */
     DONE,

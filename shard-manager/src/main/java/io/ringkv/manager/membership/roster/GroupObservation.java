@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param self the leader
  * @param voters of the newest configuration
  * @param changing that configuration is transitional, or not committed yet
- * @param staged who is being caught up before it becomes a voter; null if nobody
- * @param others by id, how far those are whom it sends its log
+ * @param staged the manager that is catching up before it becomes a voter; null if none
+ * @param others the replication progress of each follower, by id
  */
 public record GroupObservation(
         boolean leadsReady,
@@ -37,7 +37,7 @@ public record GroupObservation(
     }
 
     /** Whether a voter answers, and has nearly all that is committed. The leader itself always does. */
-    public boolean isWell(ManagerId voter, RosterLimits limits) {
+    public boolean isHealthy(ManagerId voter, RosterLimits limits) {
         MemberProgress progress = others.get(voter);
         return voter.equals(self)
                 || (progress != null
@@ -45,7 +45,7 @@ public record GroupObservation(
                         && progress.behindEntries() < limits.behindEntries());
     }
 
-    /** Whether somebody is being caught up who has not answered for long. */
+    /** Whether a staged manager has not answered for a long time. */
     boolean isStagedSilent(RosterLimits limits) {
         MemberProgress progress = staged == null ? null : others.get(staged);
         return progress != null && progress.silentMillis() >= limits.silentMillis();
@@ -60,12 +60,12 @@ public record GroupObservation(
     }
 
     /**
-     * How many of these answer and have all that is committed. One whose disk hangs answers, too, and in a group that writes little it
-     * lacks little: but the next entry that needs it is never committed.
+     * How many of these answer and have every committed entry. A member whose disk hangs also answers, and lags only
+     * slightly in a group that writes little, but the next entry that needs it would never commit.
      */
     int complete(Set<ManagerId> wanted, RosterLimits limits) {
         return (int) wanted.stream()
-                .filter(voter -> isWell(voter, limits))
+                .filter(voter -> isHealthy(voter, limits))
                 .filter(voter -> voter.equals(self) || behindEntries(voter) == 0)
                 .count();
     }
@@ -76,8 +76,8 @@ public record GroupObservation(
         return progress == null ? Long.MAX_VALUE : progress.behindEntries();
     }
 
-    /** How many of these are well. */
+    /** How many of these are healthy. */
     public int well(Set<ManagerId> wanted, RosterLimits limits) {
-        return (int) wanted.stream().filter(voter -> isWell(voter, limits)).count();
+        return (int) wanted.stream().filter(voter -> isHealthy(voter, limits)).count();
     }
 }

@@ -4,16 +4,16 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import java.util.Objects;
 
 /**
- * A change of one member that is under way. Its number is its fence: what is done for it is done only while the applied state
- * of the group's own log holds it.
+ * A running change that adds or removes one member. Its number acts as a fence: steps are taken for it only while it is
+ * in the applied state of the group's own log.
  *
  * @param number 1, 2, 3, … since the cluster exists
  * @param addition the manager becomes a member; else it is one no more
  * @param manager whom it is about
- * @param isOperators an operator wants it; else the manager's own rules
- * @param reason why, for people
- * @param undoing it is given up: it ends as soon as it is certain whether it took effect
- * @param cause what went wrong, for people; empty if nothing did
+ * @param isOperators an operator requested it; otherwise the manager's policy did
+ * @param reason why, as human-readable text
+ * @param undoing it is being aborted, and ends as soon as it is certain whether it took effect
+ * @param cause what went wrong, as human-readable text; empty if nothing did
  */
 public record ManagerChange(
         long number,
@@ -30,7 +30,7 @@ public record ManagerChange(
         Objects.requireNonNull(reason, "reason");
         Objects.requireNonNull(cause, "cause");
         if (number < 1) {
-            throw new IllegalArgumentException("number of a change of managers: " + number + " (expected: 1 or more)");
+            throw new IllegalArgumentException("number of a membership change: " + number + " (expected: 1 or more)");
         }
     }
 

@@ -12,14 +12,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The managers of a cluster. Immutable.
+ * The members and standbys of a cluster's manager group. Immutable.
  *
- * @param members voters of the manager group, by id; those of the last committed configuration that is in the books
+ * @param members voters of the manager group, by id, as of the last committed configuration recorded in the replicated
+ *     state
  * @param standbys managers that are ready to become members, in the order in which they registered
- * @param wanted how many members there should be: as founded, or as operators made it since
+ * @param wanted the target number of members: as bootstrapped, or as changed by operators since
  * @param changes number of the last change that was begun; 0 before the first
- * @param change what is under way, or null
- * @param dismissed the youngest of those that operators sent away, oldest first: they do not come back as standbys
+ * @param change what is in progress, or null
+ * @param dismissed the managers most recently removed by operators, oldest first; they cannot return as standbys
  */
 public record ManagerRoster(
         List<ManagerRecord> members,
@@ -40,7 +41,7 @@ public record ManagerRoster(
     /** Before the cluster exists. */
     public static final ManagerRoster NONE = new ManagerRoster(List.of(), List.of(), 0, 0, null, List.of());
 
-    /** @throws IllegalArgumentException if somebody is named twice, or a number is negative */
+    /** @throws IllegalArgumentException if a manager is listed twice, or a number is negative */
     public ManagerRoster {
         members =
                 members.stream().sorted(Comparator.comparing(ManagerRecord::id)).toList();
@@ -51,13 +52,13 @@ public record ManagerRoster(
                 .distinct()
                 .count();
         if (distinct != members.size() + standbys.size() || wanted < 0 || changes < 0) {
-            throw new IllegalArgumentException("managers: " + members + ", standing by " + standbys + ", wanted "
-                    + wanted + ", changes " + changes + " (expected: each once, numbers 0 or more)");
+            throw new IllegalArgumentException("managers: " + members + ", standbys " + standbys + ", wanted " + wanted
+                    + ", changes " + changes + " (expected: each once, numbers 0 or more)");
         }
     }
 
     /** The managers of a new cluster. */
-    public static ManagerRoster founded(List<ManagerRecord> members) {
+    public static ManagerRoster initial(List<ManagerRecord> members) {
         return new ManagerRoster(members, List.of(), members.size(), 0, null, List.of());
     }
 
@@ -89,7 +90,7 @@ public record ManagerRoster(
                 .orElse(null);
     }
 
-    /** Whether a change about this manager is under way. */
+    /** Whether a change about this manager is in progress. */
     public boolean isChanging(ManagerId id) {
         return change != null && change.manager().id().equals(id);
     }
@@ -100,7 +101,7 @@ public record ManagerRoster(
                 .anyMatch(record -> record.label().equals(label) && !record.id().equals(except));
     }
 
-    /** With one more standby, or with a standby that says something new of itself; one at the same address gives way. */
+    /** Adds or updates a standby, replacing any other standby at the same address. */
     public ManagerRoster withStandby(ManagerRecord standby) {
         List<ManagerRecord> others = new ArrayList<>(standbys);
         others.removeIf(record ->
@@ -150,17 +151,17 @@ public record ManagerRoster(
                 !reached.addition() && reached.isOperators() ? alsoDismissed(id) : dismissed);
     }
 
-    /** An operator adds or takes away one; how many are there at the moment may be less, because some have died. */
+    /** An operator's change moves the target by one; the current count may be lower because members have failed. */
     private int wantedAfter(ManagerChange reached, int left) {
         return Math.max(left, reached.addition() ? wanted : wanted - 1);
     }
 
     /**
-     * Whether a manager that has a log of the group, and was made a member last by this change, is certainly none any more.
-     * Holds in every state from then on until a change with a higher number makes it one again; so a state that is behind
-     * can never send away one that was taken in later.
+     * Whether a manager that has a log of the group, and was last prepared for this change, is certainly no longer a
+     * member. This stays true in every later state until a change with a higher number adds it again, so a stale state
+     * can never dismiss a manager that was added later.
      *
-     * @param preparedBy number of the last change for which the manager was prepared; 0 for a founder
+     * @param preparedBy number of the last change for which the manager was prepared; 0 for an initial member
      */
     public boolean isGone(ManagerId id, long preparedBy) {
         return preparedBy <= changes && manager(id) == null && !isChanging(id);

@@ -1,7 +1,7 @@
 package io.ringkv.manager.membership.roster;
 
 /**
- * How another member follows the leader.
+ * The replication progress of another member, as the leader sees it.
  *
  * @param silentMillis since it last answered
  * @param behindEntries committed entries that it does not have yet

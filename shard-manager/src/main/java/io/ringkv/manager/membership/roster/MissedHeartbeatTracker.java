@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Counts for how long members have not answered, in time during which this leader was awake: a pause of its own process is
- * not held against others. Begins anew with each leadership. Not thread-safe.
+ * Measures how long members have not answered, counting only time in which this leader was running, so that a pause of
+ * its own process is not blamed on others. Restarts with each leader term. Not thread-safe.
  */
 public final class MissedHeartbeatTracker {
 
@@ -15,9 +15,9 @@ public final class MissedHeartbeatTracker {
     private final Map<ManagerId, Long> counted = new TreeMap<>();
 
     /**
-     * A watch.
+     * Creates the tracker.
      *
-     * @param tickMillis how often it is told; a tick counts twice that at most
+     * @param tickMillis the interval between ticks; one tick counts for at most twice this
      * @param silentMillis silence that is too short to count
      */
     public MissedHeartbeatTracker(long tickMillis, long silentMillis) {
@@ -25,7 +25,7 @@ public final class MissedHeartbeatTracker {
         this.silentMillis = silentMillis;
     }
 
-    /** Time went on; these are the members, and for how long each has not answered. */
+    /** Advances time, given how long each member has not answered. */
     public void tick(long elapsedMillis, Map<ManagerId, Long> silent) {
         long step = Math.min(Math.max(0, elapsedMillis), 2 * tickMillis);
         counted.keySet().retainAll(silent.keySet());

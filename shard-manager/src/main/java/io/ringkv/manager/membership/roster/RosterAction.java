@@ -3,13 +3,13 @@ package io.ringkv.manager.membership.roster;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 
-/** What the leader does next about a change of members. */
+/** The leader's next action in a membership change. */
 public sealed interface RosterAction {
 
     /**
      * Nothing.
      *
-     * @param why the end of a sentence that begins with what it waits for; empty if nothing is under way
+     * @param why the end of a sentence that begins with what it waits for; empty if nothing is in progress
      */
     record Wait(String why) implements RosterAction {}
 
@@ -47,7 +47,7 @@ public sealed interface RosterAction {
     record EndStaging() implements RosterAction {}
 
     /**
-     * The log is told.
+     * Record a new phase in the log.
      *
      * @param phase UNDOING, DONE or FAILED
      * @param cause what went wrong; empty if nothing did

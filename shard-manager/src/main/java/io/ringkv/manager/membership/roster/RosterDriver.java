@@ -7,11 +7,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives a change of one member to its end, by what the leader of the group sees of it. Stateless: a new leader goes on from
- * the books.
+ * Chooses the next action of a membership change from the leader's view of the group. Stateless: a new leader continues
+ * from the replicated state.
  *
- * <p>A change ends in one of two ways, each certain: DONE, when the committed configuration is as wanted; or, after it was
- * given up in the log, FAILED, when a leader that has applied this sees a committed configuration without it and nothing
+ * <p>A change ends in one of two ways, each certain: DONE, when the committed configuration is as wanted; or, after its
+ * abort was logged, FAILED, when a leader that has applied this sees a committed configuration without it and nothing
  * staged. Until then no other change begins.
  */
 public final class RosterDriver {
@@ -32,14 +32,14 @@ public final class RosterDriver {
      */
     public record Soft(long waitedMillis, boolean isPrepared, boolean isAsking) {}
 
-    /** The next act. */
+    /** The next action. */
     public RosterAction next(ManagerRoster roster, @Nullable GroupObservation seen, Soft soft) {
         ManagerChange change = roster.change();
         if (change == null) {
             return new RosterAction.Wait("");
         }
         if (seen == null || !seen.leadsReady()) {
-            return new RosterAction.Wait("a leader of the manager group that is ready");
+            return new RosterAction.Wait("the manager group to have a ready leader");
         }
         if (change.undoing()) {
             return undo(change, seen, soft);
@@ -51,7 +51,7 @@ public final class RosterDriver {
             RosterAction waitsFor =
                     change.addition() ? add(roster, change, seen, soft) : remove(roster, change, seen, soft);
             String cause = "not done after " + limits.changeMillis() + " ms"
-                    + (waitsFor instanceof RosterAction.Wait wait ? "; it waited for " + wait.why() : "");
+                    + (waitsFor instanceof RosterAction.Wait wait ? "; it was waiting for " + wait.why() : "");
             return new RosterAction.Tell(ChangePhase.UNDOING, cause);
         }
         return change.addition() ? add(roster, change, seen, soft) : remove(roster, change, seen, soft);
@@ -63,8 +63,9 @@ public final class RosterDriver {
 
     private RosterAction undo(ManagerChange change, GroupObservation seen, Soft soft) {
         if (seen.isStagedSilent(limits) && soft.waitedMillis() <= limits.changeMillis()) {
-            // To end the staging costs the group its leader; of one that does not answer Raft ends it by itself.
-            return new RosterAction.Wait("Raft to give up the new member, which does not answer");
+            // Ending the staging costs the group its leader, and Ratis ends it by itself if the new member does not
+            // answer.
+            return new RosterAction.Wait("Raft to abort adding the new member, which does not answer");
         }
         if (seen.staged() != null || soft.isAsking()) {
             return new RosterAction.EndStaging();
@@ -78,13 +79,13 @@ public final class RosterDriver {
     }
 
     private RosterAction add(ManagerRoster roster, ManagerChange change, GroupObservation seen, Soft soft) {
-        String hindrance = hindrance(roster, seen, soft);
-        if (hindrance != null) {
-            return new RosterAction.Wait(hindrance);
+        String blocker = blocker(roster, seen, soft);
+        if (blocker != null) {
+            return new RosterAction.Wait(blocker);
         }
         Set<ManagerId> members = roster.memberIds();
         if (seen.well(members, limits) < members.size()) {
-            return new RosterAction.Wait("all present members to answer and to have caught up");
+            return new RosterAction.Wait("all current members to answer and catch up");
         }
         return soft.isPrepared()
                 ? new RosterAction.Add(change.manager())
@@ -92,37 +93,35 @@ public final class RosterDriver {
     }
 
     private RosterAction remove(ManagerRoster roster, ManagerChange change, GroupObservation seen, Soft soft) {
-        String hindrance = hindrance(roster, seen, soft);
-        if (hindrance != null) {
-            return new RosterAction.Wait(hindrance);
+        String blocker = blocker(roster, seen, soft);
+        if (blocker != null) {
+            return new RosterAction.Wait(blocker);
         }
         Set<ManagerId> remaining = remaining(roster, change.manager().id());
         if (remaining.isEmpty() || seen.well(remaining, limits) < Tolerance.majority(remaining.size())) {
-            return new RosterAction.Wait("a majority of those that stay to answer and to have caught up");
+            return new RosterAction.Wait("a majority of the remaining members to answer and catch up");
         }
         if (change.manager().id().equals(seen.self())) {
             return remaining.stream()
-                    .filter(other -> seen.isWell(other, limits))
+                    .filter(other -> seen.isHealthy(other, limits))
                     .min(Comparator.comparingLong(seen::behindEntries).thenComparing(Comparator.naturalOrder()))
                     .<RosterAction>map(RosterAction.Transfer::new)
                     .orElseGet(() -> new RosterAction.Wait("another member that can lead"));
         }
         return seen.complete(remaining, limits) < Tolerance.majority(remaining.size())
-                ? new RosterAction.Wait("a majority of those that stay to have all that is committed")
+                ? new RosterAction.Wait("a majority of the remaining members to have all committed entries")
                 : new RosterAction.Remove(change.manager().id());
     }
 
     /** What keeps Raft from being asked now, or null. */
-    private static @Nullable String hindrance(ManagerRoster roster, GroupObservation seen, Soft soft) {
+    private static @Nullable String blocker(ManagerRoster roster, GroupObservation seen, Soft soft) {
         if (seen.changing()) {
             return "a configuration of the manager group to be committed";
         }
         if (soft.isAsking() || seen.staged() != null) {
             return seen.staged() == null ? "Raft" : "the new member to catch up";
         }
-        return seen.voters().equals(roster.memberIds())
-                ? null
-                : "the voters of the manager group to be those in the books";
+        return seen.voters().equals(roster.memberIds()) ? null : "the voters of the manager group to match the roster";
     }
 
     static Set<ManagerId> remaining(ManagerRoster roster, ManagerId without) {

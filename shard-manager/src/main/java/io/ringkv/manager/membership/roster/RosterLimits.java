@@ -1,18 +1,18 @@
 package io.ringkv.manager.membership.roster;
 
 /**
- * When members change.
+ * Timeouts and thresholds for membership changes.
  *
  * @param replaceAfterMillis a member that does not answer for so long is replaced by a standby
- * @param changeMillis a change that takes longer is given up
- * @param silentMillis a voter that has not answered for so long does not count as well
+ * @param changeMillis a change that takes longer is aborted
+ * @param silentMillis a voter that has not answered for this long does not count as healthy
  * @param behindEntries nor does one that lacks so many committed entries
- * @param standbySilentMillis a standby that was not heard for so long is not taken in
+ * @param standbySilentMillis a standby that has sent no heartbeat for this long is not added
  */
 public record RosterLimits(
         long replaceAfterMillis, long changeMillis, long silentMillis, long behindEntries, long standbySilentMillis) {
 
-    /** What does well. */
+    /** The defaults. */
     public static final RosterLimits USUAL = new RosterLimits(60_000, 30_000, 1_000, 1_000, 5_000);
 
     /** @throws IllegalArgumentException if a number is below 1 */
@@ -22,7 +22,7 @@ public record RosterLimits(
                 || silentMillis < 1
                 || behindEntries < 1
                 || standbySilentMillis < 1) {
-            throw new IllegalArgumentException("limits of members: " + replaceAfterMillis + ", " + changeMillis + ", "
+            throw new IllegalArgumentException("membership limits: " + replaceAfterMillis + ", " + changeMillis + ", "
                     + silentMillis + ", " + behindEntries + ", " + standbySilentMillis + " (expected: 1 or more each)");
         }
     }

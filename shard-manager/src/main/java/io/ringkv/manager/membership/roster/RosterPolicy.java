@@ -8,17 +8,17 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether the manager changes its own members by itself, and how.
+ * Decides which membership changes the manager group makes automatically.
  *
- * <p>Goals: a member that is down is replaced by a standby, so that the role of the manager passes on as long as anybody is
- * left to take it; and never does a change by these rules make the group survive fewer losses than before.
+ * <p>Goals: a standby replaces a failed member, so that the group survives as long as a manager is left to take over;
+ * and no automatic change reduces the number of failures that the group survives.
  *
- * <p>Constraints: one change at a time; a majority of those that stay must answer.
+ * <p>Constraints: one change at a time; a majority of the remaining members must answer.
  *
- * <p>Algorithm: the dead one goes first, then the standby comes. Of an odd number of members both orders survive equally
- * many losses on the way, but after an addition first one more untried member counts for the majority; if it failed, too,
- * none would be left. Without a standby the dead stay in the books as long as their removal gains nothing: see {@link
- * Tolerance#isShrinkingAGain}.
+ * <p>Algorithm: remove the failed member first, then add the standby. With an odd number of members both orders survive
+ * equally many failures on the way, but adding first makes the majority depend on an untested member, whose failure
+ * would leave no majority. Without a standby, failed members stay in the roster unless removing them helps: see
+ * {@link Tolerance#isShrinkingAGain}.
  */
 public final class RosterPolicy {
 
@@ -34,18 +34,18 @@ public final class RosterPolicy {
      *
      * @param manager whom it is about
      * @param addition or else removal
-     * @param reason why, for people
+     * @param reason why, as human-readable text
      */
-    public record Wish(ManagerRecord manager, boolean addition, String reason) {}
+    public record ProposedChange(ManagerRecord manager, boolean addition, String reason) {}
 
     /**
      * The change that is called for; null if none is.
      *
      * @param seen the group, seen by its leader
      * @param silence for how long members have been silent
-     * @param isReady whether a standby is heard and may be tried
+     * @param isReady whether a standby sends heartbeats and may be tried
      */
-    public @Nullable Wish next(
+    public @Nullable ProposedChange next(
             ManagerRoster roster,
             @Nullable GroupObservation seen,
             MissedHeartbeatTracker silence,
@@ -62,16 +62,16 @@ public final class RosterPolicy {
             return withoutOne(roster, seen, down, ready);
         }
         if (ready != null && roster.members().size() < roster.wanted()) {
-            return new Wish(
+            return new ProposedChange(
                     ready,
                     true,
                     roster.members().size() + " of " + roster.wanted() + " members, and " + ready.label()
-                            + " stands by");
+                            + " is a standby");
         }
         return null;
     }
 
-    private @Nullable Wish withoutOne(
+    private @Nullable ProposedChange withoutOne(
             ManagerRoster roster, GroupObservation seen, List<ManagerRecord> down, @Nullable ManagerRecord ready) {
         int members = roster.members().size();
         int alive = members - down.size();
@@ -85,9 +85,9 @@ public final class RosterPolicy {
             return null;
         }
         String gain = successor == null
-                ? "; without the dead the others survive more losses"
-                : "; standby " + successor.label() + " takes its place";
-        return new Wish(dead, false, "silent for " + limits.replaceAfterMillis() + " ms" + gain);
+                ? "; without its failed members the group survives more failures"
+                : "; standby " + successor.label() + " replaces it";
+        return new ProposedChange(dead, false, "unresponsive for " + limits.replaceAfterMillis() + " ms" + gain);
     }
 
     /** Members that have been silent long enough, by id. */

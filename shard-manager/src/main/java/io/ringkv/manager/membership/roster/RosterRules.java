@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** What an operator may do with members now, and what it comes to. Pure; used for plans and for the deed. */
+/**
+ * Checks whether an operator's membership change is safe now, and describes its effect. Pure; used both for plans and
+ * for real changes.
+ */
 public final class RosterRules {
 
     private final RosterLimits limits;
@@ -20,22 +23,22 @@ public final class RosterRules {
     /**
      * Why a standby must not become a member now; empty if it may.
      *
-     * @param isHeard whether it is heard
+     * @param isHeard whether it sends heartbeats
      */
     public List<String> againstAdding(
             ManagerRoster roster, GroupObservation seen, ManagerRecord standby, boolean isHeard) {
         List<String> refusals = new ArrayList<>(againstAny(roster, seen));
         if (roster.members().size() >= ManagerRoster.MEMBERS_MAX) {
-            refusals.add("There are " + roster.members().size() + " members, as many as there may be");
+            refusals.add("There are " + roster.members().size() + " members, which is the limit");
         }
         if (!isHeard) {
             refusals.add("Manager " + standby.label() + " at " + standby.clientAddress() + " does not answer");
         }
-        List<String> unwell = unwell(roster, seen, roster.memberIds());
-        if (!unwell.isEmpty()) {
-            refusals.add("Not all members answer and have caught up: " + String.join(", ", unwell)
-                    + "; one that is dead must be removed first, so that the new one is not needed for a majority at"
-                    + " once");
+        List<String> unhealthy = unhealthy(roster, seen, roster.memberIds());
+        if (!unhealthy.isEmpty()) {
+            refusals.add(
+                    "Some members do not answer or have not caught up: " + String.join(", ", unhealthy)
+                            + "; remove a failed member first, so that the majority does not immediately depend on the new one");
         }
         return refusals;
     }
@@ -51,13 +54,13 @@ public final class RosterRules {
         int well = seen.well(remaining, limits);
         if (well < Tolerance.majority(remaining.size())) {
             refusals.add("Without manager " + member.label() + " no majority would be left: of the " + remaining.size()
-                    + " that stay only " + well + " answer and have caught up; missing are "
-                    + String.join(", ", unwell(roster, seen, remaining)));
+                    + " remaining members only " + well + " answer and have caught up; unavailable: "
+                    + String.join(", ", unhealthy(roster, seen, remaining)));
         }
         return refusals;
     }
 
-    /** What to know besides. */
+    /** Warnings about the change. */
     public List<String> warnings(ManagerRoster roster, GroupObservation seen, ManagerId manager, boolean addition) {
         int members = roster.members().size() + (addition ? 1 : -1);
         Set<ManagerId> staying = addition ? roster.memberIds() : RosterDriver.remaining(roster, manager);
@@ -65,11 +68,12 @@ public final class RosterRules {
         int survived = Math.max(0, Tolerance.lossesSurvived(members, alive));
         List<String> warnings = new ArrayList<>();
         if (survived == 0) {
-            warnings.add("The manager group of " + members + " then survives no further loss.");
+            warnings.add("The manager group of " + members + " will then survive no further loss.");
         }
         if (members % 2 == 0) {
-            warnings.add("An even number gains nothing: " + members + " members survive the loss of "
-                    + Tolerance.lossesSurvived(members, members) + ", as " + (members - 1) + " do.");
+            warnings.add(
+                    "An even number of members adds no fault tolerance: " + members + " members survive the loss of "
+                            + Tolerance.lossesSurvived(members, members) + ", as " + (members - 1) + " do.");
         }
         return warnings;
     }
@@ -92,16 +96,16 @@ public final class RosterRules {
     private static List<String> againstAny(ManagerRoster roster, GroupObservation seen) {
         ManagerChange change = roster.change();
         if (change != null) {
-            return List.of("Another change is under way: " + change.text() + " (number " + change.number() + ")");
+            return List.of("Another change is in progress: " + change.text() + " (number " + change.number() + ")");
         }
         return seen.changing() || !seen.voters().equals(roster.memberIds())
                 ? List.of("The last change of the manager group is not committed yet")
                 : List.of();
     }
 
-    private List<String> unwell(ManagerRoster roster, GroupObservation seen, Set<ManagerId> wanted) {
+    private List<String> unhealthy(ManagerRoster roster, GroupObservation seen, Set<ManagerId> wanted) {
         return roster.members().stream()
-                .filter(member -> wanted.contains(member.id()) && !seen.isWell(member.id(), limits))
+                .filter(member -> wanted.contains(member.id()) && !seen.isHealthy(member.id(), limits))
                 .map(ManagerRecord::label)
                 .collect(Collectors.toList());
     }

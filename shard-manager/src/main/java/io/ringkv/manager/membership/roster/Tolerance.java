@@ -1,6 +1,6 @@
 package io.ringkv.manager.membership.roster;
 
-/** How many more members a group can lose, and what a change does to that. Pure arithmetic of majorities. */
+/** Computes how many more members a group can lose, and how a change affects that. Pure. */
 public final class Tolerance {
 
     private Tolerance() {}
@@ -16,9 +16,9 @@ public final class Tolerance {
     }
 
     /**
-     * Whether to remove the dead makes the group survive more than before, though nobody takes their place. It does so only
-     * if two go, or one of an even number: to go from three to two gains nothing, and a dead member that returns after all
-     * would be of no use any more.
+     * Whether removing the failed members without replacing them lets the group survive more failures. That is so only
+     * if two are removed, or one of an even number: going from three to two gains nothing, and a failed member that
+     * came back would no longer be of use.
      */
     public static boolean isShrinkingAGain(int members, int alive) {
         return alive >= majority(members) && lossesSurvived(alive, alive) > lossesSurvived(members, alive);

@@ -15,29 +15,31 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes changes that make a placement even, and none when it is.
+ * Proposes changes that rebalance a placement, and none if it is balanced.
  *
  * <p><b>Goals</b>, in this order:
  *
  * <ol>
- *   <li>Replicas per server as even as the constraints allow: within one of each other if no zone is too small to take its
- *       share, and within one of each other inside every zone in any case.
+ *   <li>Replicas per server as even as the constraints allow: within one of each other if no zone is too small to take
+ *       its share, and within one of each other inside every zone in any case.
  *   <li>Leaders per server as even as the voters allow.
  *   <li>No server holds clearly more data than the average.
  *   <li>As few moves as that takes. A server that joins is given its fair share and nothing else happens.
- *   <li>Stillness: a difference of one is left alone, and so is data within the tolerance. Carrying out what is proposed, or
- *       any part of it, leads to a placement nearer to one in which nothing is proposed.
+ *   <li>Stability: a difference of one is left alone, and so is data within the tolerance. Carrying out what is
+ *       proposed, or any part of it, leads to a placement nearer to one in which nothing is proposed.
  * </ol>
  *
- * <p><b>Constraints</b>, never broken: those of {@link Constraints}. Only servers that serve give and take. Only shards of
- * which every voter answers and on which nothing is under way are touched, and each at most once per call.
+ * <p><b>Constraints</b>, never broken: those of {@link Constraints}. Only servers that serve give and take. Only shards
+ * of which every voter answers and on which nothing is in progress are touched, and each at most once per call.
  *
- * <p><b>Algorithm.</b> (1) {@link ReplicaBalancer}. (2) If there are no replicas to move, and none are being moved, {@link
- * LeaderBalancer}: moves change leaders, so these are evened out once, afterwards. (3) If there are no leaders to change
- * either, {@link LoadBalancer}. All three judge a placement as it will be when what is under way has succeeded.
+ * <p><b>Algorithm.</b> (1) {@link ReplicaBalancer}. (2) If there are no replicas to move, and none are being moved,
+ * {@link LeaderBalancer}: moves change leaders, so these are rebalanced once, afterwards. (3) If there are no leaders
+ * to change either, {@link LoadBalancer}. All three judge a placement as it will be when what is in progress has
+ * succeeded.
  *
- * <p>Example: servers a b c with six shards on all three, and d joins empty. Counts 6 6 6 0 become 5 5 4 4 by four moves; that
- * is its fair share, 18 / 4 rounded down. Then leaders 2 2 2 0 become 2 2 1 1 by one transfer, and there is stillness.
+ * <p>Example: servers a b c with six shards on all three, and d joins empty. Counts 6 6 6 0 become 5 5 4 4 by four
+ * moves; that is its fair share, 18 / 4 rounded down. Then leaders 2 2 2 0 become 2 2 1 1 by one transfer, and nothing
+ * more is proposed.
  *
  * <p>Time: O(replicas) when there is nothing to do; about O(servers) more per change.
  */
@@ -53,7 +55,7 @@ public final class Balancer {
         List<ShardView> busy = view.shards().stream().filter(ShardView::isBusy).toList();
         Layout layout = new Layout(busy.isEmpty() ? view : new Layout(view).asView());
         List<ShardChange> moves = ReplicaBalancer.propose(layout);
-        // What is under way on a shard without majority may never end; nothing waits for it.
+        // What is in progress on a shard without majority may never end; nothing waits for it.
         List<ShardView> changing =
                 busy.stream().filter(shard -> !view.isLost(shard)).toList();
         if (!moves.isEmpty() || changing.stream().anyMatch(Balancer::isChangingVoters)) {
@@ -68,8 +70,8 @@ public final class Balancer {
     }
 
     /**
-     * Moves are chosen among all shards, as if nothing were under way: with those alone that are free at the moment it could
-     * take more of them. The others wait for their shard, or for room on the disk.
+     * Moves are chosen among all shards, as if nothing were in progress: with those alone that are free at the moment
+     * it could take more of them. The others wait for their shard, or for room on the disk.
      */
     private static List<ShardChange> possibleNow(List<ShardChange> moves, PlacementView view) {
         Layout layout = new Layout(view);

@@ -16,8 +16,8 @@ import java.util.TreeSet;
 import java.util.function.IntConsumer;
 
 /**
- * Evens out how many shards servers lead, within the voters each shard has. Where from and where to is the business of
- * {@link ChainSearch}; of the shards that could be passed on, the first is.
+ * Balances the number of shards that each server leads, without changing voters. {@link ChainSearch} chooses the source
+ * and the target; the first eligible shard is transferred.
  *
  * <p>Used once, by one thread.
  */
@@ -110,7 +110,7 @@ final class LeaderBalancer implements ChainSearch.Passing {
         if (hop.origin() == hop.source()) {
             return "Server " + source + " leads " + sourceLeads + " shards, " + target + " only " + targetLeads + ".";
         }
-        return "Server " + source + " passes a shard on to " + target + ", so that it can take one from "
+        return "Server " + source + " transfers a leadership to " + target + ", so that it can take over one from "
                 + layout.label(hop.origin()) + ".";
     }
 }

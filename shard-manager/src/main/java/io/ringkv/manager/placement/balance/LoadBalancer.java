@@ -16,17 +16,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes data from servers that hold clearly more than the average, without making the number of replicas less even.
+ * Moves data off servers that hold clearly more than the average, without unbalancing the replica counts.
  *
  * <p><b>Goals.</b> No server above the average by more than the tolerance (a share of the average, and at least so many
  * bytes). Within the tolerance nothing is moved.
  *
- * <p><b>Constraints.</b> A server that holds more replicas than the other gives one; else two are exchanged. The greater
- * load of the pair falls by at least a quarter of the tolerance, or nothing is done: so this comes to an end, and small
- * changes of sizes start nothing. In one round a server takes part once.
+ * <p><b>Constraints.</b> A server that holds more replicas than the other gives one; else two are exchanged. The
+ * greater load of the pair falls by at least a quarter of the tolerance, or nothing is done: so this comes to an end,
+ * and small changes of sizes start nothing. In one round a server takes part once.
  *
- * <p><b>Algorithm.</b> For each server above the tolerance, the most loaded first: among the eight least loaded servers, the
- * move or exchange after which the greater load of the pair is least.
+ * <p><b>Algorithm.</b> For each server above the tolerance, the most loaded first: among the eight least loaded
+ * servers, the move or exchange after which the greater load of the pair is least.
  *
  * <p>Used once, by one thread.
  */
@@ -49,7 +49,7 @@ final class LoadBalancer {
         this.constraints = new Constraints(layout);
         long sum = 0;
         for (int server = 0; server < layout.servers(); server++) {
-            if (layout.standing(server) == ServerEligibility.SERVING) {
+            if (layout.eligibility(server) == ServerEligibility.SERVING) {
                 serving.add(server);
                 sum += layout.loadBytes(server);
             }
@@ -61,7 +61,7 @@ final class LoadBalancer {
                 .thenComparing(Comparator.naturalOrder()));
     }
 
-    /** Moves that even out data; the layout shows them as done. */
+    /** Moves that rebalance data; the layout shows them as done. */
     static List<ShardChange> propose(Layout layout) {
         LoadBalancer balancer = new LoadBalancer(layout);
         // The loads change on the way, the order does not: who is relieved is out of the round.
@@ -130,7 +130,7 @@ final class LoadBalancer {
     private void carryOut(Exchange exchange) {
         String reason = "Server " + layout.label(exchange.source()) + " holds " + layout.loadBytes(exchange.source())
                 + " bytes, the average is " + averageBytes + ".";
-        String gain = "greater load of " + layout.label(exchange.source()) + " and "
+        String gain = "larger data size of " + layout.label(exchange.source()) + " and "
                 + layout.label(exchange.target()) + " " + layout.loadBytes(exchange.source()) + " to "
                 + exchange.greaterLoad() + " bytes";
         move(exchange.given(), exchange.source(), exchange.target(), reason, gain);

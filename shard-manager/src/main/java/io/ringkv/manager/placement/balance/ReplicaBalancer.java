@@ -16,11 +16,11 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * Evens out how many replicas servers hold.
+ * Balances the number of replicas on each server.
  *
- * <p>Where from and where to is the business of {@link ChainSearch}. Which shard: of those that may move there the one that
- * evens out data best, in steps of an eighth of a server's average; of equals one the source does not lead, because a leader
- * has to be changed first; of equals the one that shares the fewest shards with its new companions; of equals the first.
+ * <p>{@link ChainSearch} chooses the source and the target. Among the shards that may move, it prefers, in this order:
+ * the one that best balances data size, in steps of an eighth of a server's average; one that the source does not lead,
+ * which saves a leader transfer; the one whose other voters share the fewest shards with the target; the first.
  *
  * <p>Used once, by one thread.
  */
@@ -49,7 +49,7 @@ final class ReplicaBalancer implements ChainSearch.Passing {
             servingInZone.add(new BitSet());
         }
         for (int server = 0; server < layout.servers(); server++) {
-            if (layout.standing(server) == ServerEligibility.SERVING) {
+            if (layout.eligibility(server) == ServerEligibility.SERVING) {
                 servingInZone.get(layout.zoneOf(server)).set(server);
                 load += layout.loadBytes(server);
                 serving++;
@@ -146,7 +146,7 @@ final class ReplicaBalancer implements ChainSearch.Passing {
             return "Server " + source + " holds " + sourceHolds + " replicas, " + target + " only " + targetHolds + ".";
         }
         return "Server " + source + " makes room for a replica of " + layout.label(hop.origin())
-                + ", which cannot give one to " + target + " itself.";
+                + ", which cannot move one to " + target + " directly.";
     }
 
     private int bestShard(int source, int target) {
@@ -174,7 +174,7 @@ final class ReplicaBalancer implements ChainSearch.Passing {
         return new ShardCost(
                 difference / loadStepBytes,
                 layout.leader(shard) == source ? 1 : 0,
-                layout.companions().sharedWith(target, shard, source));
+                layout.sharedShardCounts().sharedWith(target, shard, source));
     }
 
     /** What speaks against moving a shard, gravest first. */

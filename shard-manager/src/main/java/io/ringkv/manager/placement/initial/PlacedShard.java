@@ -7,7 +7,7 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * Where a shard shall live.
+ * The voters that the initial placement chose for a shard.
  *
  * @param shard the shard
  * @param voters distinct servers, the one that shall lead first

@@ -4,7 +4,7 @@ import io.ringkv.manager.placement.Zones;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** How many replicas each server shall hold. */
+/** Computes how many replicas each server receives in the initial placement. */
 public final class ReplicaQuotas {
 
     private ReplicaQuotas() {}

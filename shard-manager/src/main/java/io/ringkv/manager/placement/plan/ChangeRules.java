@@ -17,8 +17,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a change of the cluster makes of a view, and why it must not be made. The same rules hold for a plan and for the
- * change itself.
+ * Applies a {@link PlannedChange} to a view, and gives the reasons to refuse it. The same rules hold for a plan and for
+ * the real change.
  */
 public final class ChangeRules {
 
@@ -32,7 +32,7 @@ public final class ChangeRules {
         if (change instanceof PlannedChange.Join join) {
             return join.servers().stream()
                     .filter(server -> find(view, server.server()) != null)
-                    .map(server -> "Server " + server.label() + " belongs to the cluster already.")
+                    .map(server -> "Server " + server.label() + " already belongs to the cluster.")
                     .toList();
         }
         if (change instanceof PlannedChange.Drain drain) {
@@ -53,7 +53,7 @@ public final class ChangeRules {
         return List.of();
     }
 
-    /** What the change brings with it that one would rather know, one sentence each. Only for a change that is not refused. */
+    /** Warnings about the change, one sentence each. Only for a change that is not refused. */
     public static List<String> warnings(PlacementView view, PlannedChange change) {
         List<String> warnings = new ArrayList<>();
         if (change instanceof PlannedChange.Replication replication && replication.replicationFactor() % 2 == 0) {
@@ -63,9 +63,9 @@ public final class ChangeRules {
         if (change instanceof PlannedChange.Drain drain) {
             ServerView server = find(view, drain.server());
             if (server != null && server.state() == ServerState.DOWN) {
-                warnings.add(
-                        "Server " + server.label() + " is DOWN: what it holds is made anew from other replicas. If it"
-                                + " returns, it is emptied of the rest.");
+                warnings.add("Server " + server.label()
+                        + " is DOWN: its replicas are rebuilt from other replicas. If it returns, the remaining"
+                        + " ones are moved off it.");
             }
         }
         PlacementView after = apply(view, change);
@@ -75,8 +75,8 @@ public final class ChangeRules {
         int before = mostInOneZone(view);
         int then = mostInOneZone(after);
         if (then > before && zones(view) > 1) {
-            warnings.add("Up to " + then + " replicas of a shard will stand in one zone (now: " + before
-                    + "), because there are only " + zones(after) + " zones with servers enough.");
+            warnings.add("Up to " + then + " replicas of a shard will be in one zone (now: " + before
+                    + "), because there are only " + zones(after) + " zones with enough servers.");
         }
         return warnings;
     }
@@ -126,7 +126,7 @@ public final class ChangeRules {
         int left = places(with(view, id, seen -> seen.withState(ServerState.DRAINING)));
         if (left < view.replicationFactor()) {
             return List.of("Without " + server.label() + " there are " + left + " servers for "
-                    + view.replicationFactor() + " replicas. Add a server, or lower the replication factor, first.");
+                    + view.replicationFactor() + " replicas. First add a server or lower the replication factor.");
         }
         return List.of();
     }

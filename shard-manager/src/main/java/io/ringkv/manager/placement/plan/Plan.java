@@ -11,19 +11,19 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a change of the cluster will cost, found out by letting the planner run on paper until it has nothing more to propose:
- * by the same code that makes the change, so that plan and deed agree.
+ * The steps and cost of a cluster change, found by simulating the planner until it proposes nothing more. The
+ * simulation uses the same code as the real change, so that the two agree.
  *
- * <p>As many replicas are copied as planned, whatever starts and ends first, where there are no zones. With zones of unlike
- * size a plan can be wrong by a copy or two: what is mended is the same, but how many moves then even out the rest depends on
- * which replicas came where meanwhile.
+ * <p>As many replicas are copied as planned, whatever starts and ends first, where there are no zones. With zones of
+ * unlike size a plan can be wrong by a copy or two: what is repaired is the same, but how many moves then rebalance the
+ * rest depends on which replicas came where meanwhile.
  *
- * <p>It reckons that every operation succeeds, that what is under way now has succeeded already, that no shard is on hold,
- * and that servers stay as heard or silent as they are.
+ * <p>It assumes that every operation succeeds, that what is in progress now has succeeded already, that no shard is on
+ * hold, and that the liveness of servers does not change.
  *
  * @param change the change
  * @param refusals why it must not be made, one sentence each; if there are any, there are no steps and no costs
- * @param warnings what it brings with it that one would rather know
+ * @param warnings side effects that the operator should know about
  * @param steps the operations, in the order in which they may start
  * @param cost what they cost
  * @param remaining what will be wrong when all is done
@@ -53,7 +53,7 @@ public record Plan(
      * Plans a change.
      *
      * @param view the cluster as it is now
-     * @param limits how much may be under way at once, for the estimate of time
+     * @param limits how much may be in progress at once, for the estimate of time
      */
     public static Plan of(PlacementView view, PlannedChange change, OperationLimits limits) {
         List<String> refusals = ChangeRules.refusals(view, change);
@@ -88,7 +88,7 @@ public record Plan(
         int serving = 0;
         int replicas = 0;
         for (int server = 0; server < layout.servers(); server++) {
-            if (layout.standing(server) == ServerEligibility.SERVING) {
+            if (layout.eligibility(server) == ServerEligibility.SERVING) {
                 serving++;
                 replicas += layout.replicas(server);
                 if (fullest == Layout.NONE || layout.replicas(server) > layout.replicas(fullest)) {
@@ -104,7 +104,9 @@ public record Plan(
                 + replicas / serving + ": its zone has too few servers for its share.");
     }
 
-    /** A server that could not be emptied, or replicas that found no place: what only trying shows. */
+    /**
+     * Refusals that only the simulation reveals: a server that cannot be drained, or replicas that no server can take.
+     */
     private static List<String> refusalsAfter(PlannedChange change, List<Finding> remaining) {
         List<String> refusals = new ArrayList<>();
         for (Finding finding : remaining) {

@@ -8,8 +8,9 @@ import io.ringkv.manager.placement.ShardView;
 import java.util.Optional;
 
 /**
- * What keeps the planner from proposing for the moment, and passes by itself. While there is any, an empty {@link Plan} does not
- * mean that the cluster is at rest. Pure.
+ * Finds temporary conditions that hold back planning: a server that cannot take replicas right now, a shard that is
+ * being changed, or a shard without a leader. While one exists, an empty {@link Plan} does not mean that the cluster is
+ * balanced. Pure.
  */
 public final class PlanBlockers {
 
@@ -18,12 +19,12 @@ public final class PlanBlockers {
     /** The first such thing in this view, as a part of a sentence; empty if there is none. */
     public static Optional<String> of(PlacementView view) {
         for (ServerView server : view.servers()) {
-            if (ServerEligibility.of(server) == ServerEligibility.RESTING && !server.isInMaintenance()) {
-                return Optional.of("server " + server.label() + " " + whyResting(server));
+            if (ServerEligibility.of(server) == ServerEligibility.UNAVAILABLE && !server.isInMaintenance()) {
+                return Optional.of("server " + server.label() + " " + whyUnavailable(server));
             }
         }
         for (ShardView shard : view.shards()) {
-            // Without a majority neither passes by itself.
+            // Without a majority, neither condition is temporary.
             if ((shard.isBusy() || shard.leader() == null) && !view.isLost(shard)) {
                 return Optional.of(
                         "shard " + shard.shard() + (shard.isBusy() ? " is being changed" : " has no leader"));
@@ -32,10 +33,12 @@ public final class PlanBlockers {
         return Optional.empty();
     }
 
-    private static String whyResting(ServerView server) {
+    private static String whyUnavailable(ServerView server) {
         if (server.state() != ServerState.ACTIVE) {
             return "is " + server.state();
         }
-        return server.isHeard() ? "is given nothing for a while, as copies to it have failed" : "is not heard just now";
+        return server.isHeard()
+                ? "temporarily receives no replicas because copies to it have failed"
+                : "is not sending heartbeats";
     }
 }

@@ -4,7 +4,7 @@ import io.ringkv.manager.placement.Layout;
 import io.ringkv.manager.placement.PlacementView;
 
 /**
- * What the steps of a plan cost.
+ * The cost of a plan's steps.
  *
  * @param shardsChanged shards whose voters change
  * @param replicasCopied replicas that are copied to another server

@@ -14,15 +14,15 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Lets the planner run on paper: round by round everything it proposes is done, until it proposes nothing more.
+ * Simulates the planner: applies all of its proposals, round by round, until it proposes nothing more.
  *
  * <p>Used once, by one thread.
  */
 final class PlanSimulator {
 
     /**
-     * Far more rounds than any cluster needs. Each round but the last makes the placement better by a measure that cannot
-     * fall for ever, so reaching it is a bug.
+     * Far more rounds than any cluster needs. Each round but the last improves a bounded measure, so reaching this
+     * limit is a bug.
      */
     private static final int MAX_ROUNDS = 10_000;
 
@@ -51,7 +51,7 @@ final class PlanSimulator {
         List<ShardChange> proposals = Planner.propose(run.view);
         while (!proposals.isEmpty()) {
             if (run.rounds.size() == MAX_ROUNDS) {
-                throw new IllegalStateException("the planner does not come to rest: after " + MAX_ROUNDS
+                throw new IllegalStateException("the planner does not converge: after " + MAX_ROUNDS
                         + " rounds it still proposes " + proposals.get(0));
             }
             run.carryOut(proposals);

@@ -5,7 +5,7 @@ import io.ringkv.manager.placement.ServerView;
 import java.util.List;
 import java.util.Objects;
 
-/** A change of the cluster that somebody thinks about making. */
+/** A cluster change for which an operator requests a plan. */
 public sealed interface PlannedChange {
 
     /** Nothing changes: what would be done anyway. */
@@ -23,7 +23,7 @@ public sealed interface PlannedChange {
         }
     }
 
-    /** A server is emptied. */
+    /** A server is drained. */
     record Drain(ServerId server) implements PlannedChange {
         /** May not be null. */
         public Drain {
@@ -32,7 +32,7 @@ public sealed interface PlannedChange {
     }
 
     /**
-     * A server leaves for good.
+     * A server leaves permanently.
      *
      * @param isForced though it holds replicas; only of use for a server that is DOWN
      */

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How long operations take at given limits. A round takes as long as its busiest part: the whole cluster, or one server,
- * each working through what falls to it as many at a time as allowed, but at least as long as its longest operation.
+ * Estimates how long operations take under given limits. A round takes as long as its bottleneck, either the whole
+ * cluster or one server, working at the allowed concurrency, and at least as long as its longest operation.
  */
 final class TimeEstimate {
 

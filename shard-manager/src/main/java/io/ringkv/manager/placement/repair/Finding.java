@@ -7,13 +7,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that is wrong with a placement.
+ * A problem in a placement, with its remedy if there is one.
  *
  * @param kind what
  * @param shard the shard it concerns, null if it concerns a server as a whole
  * @param server the server it concerns, null if it concerns a shard as a whole
- * @param sentence the same for people: what is wrong, and what is done about it or why nothing can be
- * @param remedy what would mend it or be a first step, null if nothing can be done now
+ * @param sentence a human-readable description of the problem, and of the remedy or why there is none
+ * @param remedy what would repair it or be a first step, null if nothing can be done now
  * @param needsPlace nothing is done because no server can take a replica: it takes another server, a zone or more disk
  */
 public record Finding(

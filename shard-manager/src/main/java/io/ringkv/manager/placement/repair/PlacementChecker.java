@@ -8,24 +8,24 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Looks for what is wrong with a placement and says what would mend it.
+ * Finds the problems in a placement and proposes a repair for each.
  *
  * <p><b>Goals</b>, in this order:
  *
  * <ol>
  *   <li>No shard loses its majority because of a change: what has lost it already is only reported.
- *   <li>What is nearest to losing its majority is mended first.
+ *   <li>What is nearest to losing its majority is repaired first.
  *   <li>A replica is copied at most once: targets are chosen so that the result is even as well.
  *   <li>The sentence of each finding says all that an operator needs: what, where, and what is done or is missing.
  * </ol>
  *
- * <p><b>Constraints</b>, never broken by a remedy: those of {@link Constraints}; at most one remedy per shard, none for a
- * shard that is busy or on hold; a replica whose server lives moves only while every voter of its shard answers.
+ * <p><b>Constraints</b>, never broken by a remedy: those of {@link Constraints}; at most one remedy per shard, none for
+ * a shard that is busy or on hold; a replica whose server lives moves only while every voter of its shard answers.
  *
- * <p><b>Algorithm.</b> (1) {@link ViolationScanner}: every shard and every server is looked at by itself. (2) Symptoms are sorted:
- * by kind, then by how many more voters the shard could lose, then by shard, then by server. (3) {@link TargetPlan}: who
- * shall hold what has to be mended. (4) In the order of symptoms, {@link RepairPlanner} chooses what to do and plays it on the
- * layout, so that later choices see it.
+ * <p><b>Algorithm.</b> (1) {@link ViolationScanner}: every shard and every server is looked at by itself. (2)
+ * Violations are sorted: by kind, then by how many more voters the shard could lose, then by shard, then by server. (3)
+ * {@link TargetPlan}: who shall hold what has to be repaired. (4) In the order of violations, {@link RepairPlanner}
+ * chooses what to do and plays it on the layout, so that later choices see it.
  *
  * <p>Example, servers a b c d, three replicas wanted, b is DOWN, shard 1 on a b c, shard 2 on a b d: shard 1 finds its
  * replacement on d, shard 2 on c.
@@ -53,22 +53,22 @@ public final class PlacementChecker {
     /** As above; the layout shows the remedies as if they had been carried out, when it returns. */
     static List<Finding> check(Layout layout) {
         Constraints constraints = new Constraints(layout);
-        List<PlacementViolation> symptoms = symptoms(layout, constraints);
+        List<PlacementViolation> violations = violations(layout, constraints);
         boolean changesVoters =
-                symptoms.stream().anyMatch(symptom -> symptom.kind().changesVoters());
+                violations.stream().anyMatch(violation -> violation.kind().changesVoters());
         TargetPlan targets = changesVoters ? TargetPlan.of(layout.view()) : TargetPlan.none(layout.view());
         RepairPlanner remedies = new RepairPlanner(layout, constraints, targets);
-        List<Finding> findings = new ArrayList<>(symptoms.size());
-        for (PlacementViolation symptom : symptoms) {
-            findings.add(remedies.treat(symptom));
+        List<Finding> findings = new ArrayList<>(violations.size());
+        for (PlacementViolation violation : violations) {
+            findings.add(remedies.treat(violation));
         }
         return List.copyOf(findings);
     }
 
-    /** All symptoms, most urgent first. */
-    static List<PlacementViolation> symptoms(Layout layout, Constraints constraints) {
-        List<PlacementViolation> symptoms = ViolationScanner.of(layout, constraints);
-        symptoms.sort(URGENT_FIRST);
-        return symptoms;
+    /** All violations, most urgent first. */
+    static List<PlacementViolation> violations(Layout layout, Constraints constraints) {
+        List<PlacementViolation> violations = ViolationScanner.of(layout, constraints);
+        violations.sort(URGENT_FIRST);
+        return violations;
     }
 }

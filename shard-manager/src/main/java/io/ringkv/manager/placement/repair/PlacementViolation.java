@@ -3,7 +3,7 @@ package io.ringkv.manager.placement.repair;
 import io.ringkv.manager.placement.Layout;
 
 /**
- * Something wrong, before it is decided what to do about it.
+ * A violation of the placement rules, before a repair has been chosen.
  *
  * @param kind what
  * @param spare how many more voters the shard could lose before it stops serving, negative if it has; 0 for a server

@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what to do about symptoms, one after the other, and plays it on the layout.
+ * Chooses a repair for each violation in turn, and applies it to the layout.
  *
  * <p>Used once, by one thread.
  */
@@ -39,20 +39,20 @@ final class RepairPlanner {
     }
 
     /** Says what is wrong and, if something can be done now, does it on the layout. */
-    Finding treat(PlacementViolation symptom) {
-        return switch (symptom.kind()) {
-            case UNDER_MAJORITY -> underMajority(symptom);
-            case DEAD_REPLICA -> deadReplica(symptom);
-            case TOO_FEW_REPLICAS -> tooFew(symptom);
-            case LEADER_TO_GO -> leaderToGo(symptom);
-            case DRAINING_REPLICA -> drainingReplica(symptom);
-            case CROWDED_ZONE -> crowdedZone(symptom);
-            case TOO_MANY_REPLICAS -> tooMany(symptom);
-            case DISK_FULL -> diskFull(symptom);
+    Finding treat(PlacementViolation violation) {
+        return switch (violation.kind()) {
+            case UNDER_MAJORITY -> underMajority(violation);
+            case DEAD_REPLICA -> deadReplica(violation);
+            case TOO_FEW_REPLICAS -> tooFew(violation);
+            case LEADER_TO_GO -> leaderToGo(violation);
+            case DRAINING_REPLICA -> drainingReplica(violation);
+            case CROWDED_ZONE -> crowdedZone(violation);
+            case TOO_MANY_REPLICAS -> tooMany(violation);
+            case DISK_FULL -> diskFull(violation);
         };
     }
 
-    /** Of those that shall come, the one that has the fewest replicas so far. */
+    /** Of the planned targets, the one that has the fewest replicas so far. */
     private int target(int shard, int source) {
         int best = Layout.NONE;
         for (int planned : targets.coming(shard)) {
@@ -65,8 +65,8 @@ final class RepairPlanner {
     }
 
     /**
-     * For a replica that is missing: zones are heeded if that is possible; else it moves when there is a place again. Where all
-     * others hold one, the next copy to a server to which some have failed may succeed.
+     * The target for a missing replica. Respects zones if possible; otherwise the replica moves later, when there is
+     * room. As a last resort it picks a server to which copies have failed, since the next one may succeed.
      */
     private int targetOfRepair(int shard, int source) {
         int target = target(shard, source);
@@ -85,150 +85,156 @@ final class RepairPlanner {
                 .orElse(Layout.NONE);
     }
 
-    private Finding underMajority(PlacementViolation symptom) {
-        int[] voters = votersNow(symptom.shard());
+    private Finding underMajority(PlacementViolation violation) {
+        int[] voters = votersNow(violation.shard());
         return untreated(
-                symptom,
-                name(symptom) + " has lost its majority: " + alive(symptom.shard(), voters) + " of " + voters.length
-                        + " replicas are well. Nothing can be changed until more return of "
-                        + labelsOfSilent(symptom.shard(), voters) + ".");
+                violation,
+                name(violation) + " has lost its majority: " + alive(violation.shard(), voters) + " of " + voters.length
+                        + " replicas are healthy. It cannot be changed until enough of these servers return: "
+                        + labelsOfSilent(violation.shard(), voters) + ".");
     }
 
-    private Finding deadReplica(PlacementViolation symptom) {
-        int shard = symptom.shard();
-        int dead = symptom.server();
-        String problem = name(symptom) + " has a replica on " + layout.label(dead)
+    private Finding deadReplica(PlacementViolation violation) {
+        int shard = violation.shard();
+        int dead = violation.server();
+        String problem = name(violation) + " has a replica on " + layout.label(dead)
                 + (layout.hasFailed(shard, dead)
                         ? " that has failed."
                         : ", which is " + layout.server(dead).state() + ".");
         if (layout.isBusy(shard)) {
-            return waiting(symptom, problem);
+            return waiting(violation, problem);
         }
         int voters = layout.voters(shard).length;
         if (voters > wanted) {
-            return remove(symptom, dead, PlacementRule.REPLACE_DEAD, problem, voterGain(shard, -1));
+            return remove(violation, dead, PlacementRule.REPLACE_DEAD, problem, voterGain(shard, -1));
         }
         int target = targetOfRepair(shard, dead);
         if (target == Layout.NONE) {
-            return noTarget(symptom, problem, dead);
+            return noTarget(violation, problem, dead);
         }
         int alive = alive(shard, layout.voters(shard));
         return change(
-                symptom,
+                violation,
                 new ShardOperation(OperationKind.REPLACE_REPLICA, id(dead), id(target)),
                 PlacementRule.REPLACE_DEAD,
-                problem + " It is replaced on " + layout.label(target) + ".",
+                problem + " It will be replaced by a new replica on " + layout.label(target) + ".",
                 "live replicas " + alive + " to " + (alive + 1));
     }
 
-    private Finding tooFew(PlacementViolation symptom) {
-        int shard = symptom.shard();
-        String problem = name(symptom) + " has " + layout.voters(shard).length + " of " + wanted + " wanted replicas.";
+    private Finding tooFew(PlacementViolation violation) {
+        int shard = violation.shard();
+        String problem =
+                name(violation) + " has " + layout.voters(shard).length + " of " + wanted + " wanted replicas.";
         if (layout.isBusy(shard)) {
-            return waiting(symptom, problem);
+            return waiting(violation, problem);
         }
         int target = targetOfRepair(shard, Layout.NONE);
         if (target == Layout.NONE) {
-            return noTarget(symptom, problem, Layout.NONE);
+            return noTarget(violation, problem, Layout.NONE);
         }
         return change(
-                symptom,
+                violation,
                 new ShardOperation(OperationKind.ADD_REPLICA, null, id(target)),
                 PlacementRule.ADD_MISSING,
-                problem + " It gets one on " + layout.label(target) + ".",
+                problem + " A replica will be added on " + layout.label(target) + ".",
                 voterGain(shard, 1));
     }
 
-    private Finding leaderToGo(PlacementViolation symptom) {
-        int shard = symptom.shard();
-        int leader = symptom.server();
-        String problem = name(symptom) + " is led by " + layout.label(leader) + ", which is " + trouble(leader) + ".";
+    private Finding leaderToGo(PlacementViolation violation) {
+        int shard = violation.shard();
+        int leader = violation.server();
+        String problem =
+                name(violation) + " is led by " + layout.label(leader) + ", which is " + problemOf(leader) + ".";
         if (layout.isBusy(shard)) {
-            return waiting(symptom, problem);
+            return waiting(violation, problem);
         }
         int successor = Successors.choose(layout, shard, leader);
         if (successor == Layout.NONE) {
-            return untreated(symptom, problem + " No other of its voters can lead now.");
+            return untreated(violation, problem + " No other voter can take over leadership now.");
         }
         String gain =
                 "leaders on " + layout.label(leader) + " " + layout.led(leader) + " to " + (layout.led(leader) - 1);
         layout.transfer(shard, successor);
         return treated(
-                symptom,
+                violation,
                 new ShardOperation(OperationKind.TRANSFER_LEADER, null, id(successor)),
                 PlacementRule.LEAD_ELSEWHERE,
-                problem + " It shall be led by " + layout.label(successor) + ".",
+                problem + " Leadership will be transferred to " + layout.label(successor) + ".",
                 gain);
     }
 
-    private String trouble(int leader) {
+    private String problemOf(int leader) {
         if (layout.server(leader).isInMaintenance()) {
             return "in maintenance";
         }
-        return layout.standing(leader) == ServerEligibility.LEAVING
-                ? "being emptied"
-                : "read-only, as its disk is full";
+        return layout.eligibility(leader) == ServerEligibility.LEAVING
+                ? "being drained"
+                : "read-only because its disk is full";
     }
 
-    private Finding drainingReplica(PlacementViolation symptom) {
-        int shard = symptom.shard();
-        int leaving = symptom.server();
-        String problem = name(symptom) + " has a replica on " + layout.label(leaving) + ", which is being emptied.";
+    private Finding drainingReplica(PlacementViolation violation) {
+        int shard = violation.shard();
+        int leaving = violation.server();
+        String problem = name(violation) + " has a replica on " + layout.label(leaving) + ", which is being drained.";
         if (!layout.isMovable(shard)) {
-            return waiting(symptom, problem);
+            return waiting(violation, problem);
         }
         String gain = "replicas on " + layout.label(leaving) + " " + layout.replicas(leaving) + " to "
                 + (layout.replicas(leaving) - 1);
         if (layout.voters(shard).length > wanted) {
             int unfit = unfit(shard);
             return unfit == Layout.NONE || unfit == leaving
-                    ? remove(symptom, leaving, PlacementRule.EMPTY_SERVER, problem, gain)
-                    : remove(symptom, unfit, PlacementRule.REMOVE_SURPLUS, problem, voterGain(shard, -1));
+                    ? remove(violation, leaving, PlacementRule.EMPTY_SERVER, problem, gain)
+                    : remove(violation, unfit, PlacementRule.REMOVE_SURPLUS, problem, voterGain(shard, -1));
         }
         int target = target(shard, leaving);
         if (target == Layout.NONE) {
-            return noTarget(symptom, problem, leaving);
+            return noTarget(violation, problem, leaving);
         }
-        return move(symptom, leaving, target, PlacementRule.EMPTY_SERVER, problem, gain);
+        return move(violation, leaving, target, PlacementRule.EMPTY_SERVER, problem, gain);
     }
 
-    private Finding crowdedZone(PlacementViolation symptom) {
-        int shard = symptom.shard();
+    private Finding crowdedZone(PlacementViolation violation) {
+        int shard = violation.shard();
         int[] crowding = crowding(shard);
         if (crowding.length == 0) {
             // All of them are in maintenance or silent; they are looked at again when they are back.
-            return untreated(symptom, name(symptom) + " shares a zone more than it needs to, with servers that rest.");
+            return untreated(
+                    violation,
+                    name(violation) + " has more replicas in one zone than necessary, on servers that are temporarily"
+                            + " unavailable for moves.");
         }
         int zone = layout.zoneOf(crowding[0]);
         int inZone = layout.stayingInZone(shard, zone, Layout.NONE);
         String where = zoneName(zone);
-        String problem = name(symptom) + " has " + inZone + " replicas in " + where + " (allowed: "
+        String problem = name(violation) + " has " + inZone + " replicas in " + where + " (allowed: "
                 + layout.zoneLimit(zone) + ").";
         if (!layout.isMovable(shard)) {
-            return waiting(symptom, problem);
+            return waiting(violation, problem);
         }
         String gain = "replicas in " + where + " " + inZone + " to " + (inZone - 1);
         for (int source : crowding) {
             int target = target(shard, source);
             if (target != Layout.NONE) {
-                return move(symptom, source, target, PlacementRule.SPREAD_ZONES, problem, gain);
+                return move(violation, source, target, PlacementRule.SPREAD_ZONES, problem, gain);
             }
         }
-        return noTarget(symptom, problem, crowding[0]);
+        return noTarget(violation, problem, crowding[0]);
     }
 
-    private Finding tooMany(PlacementViolation symptom) {
-        int shard = symptom.shard();
-        String problem = name(symptom) + " has " + layout.voters(shard).length + " replicas (wanted: " + wanted + ").";
+    private Finding tooMany(PlacementViolation violation) {
+        int shard = violation.shard();
+        String problem =
+                name(violation) + " has " + layout.voters(shard).length + " replicas (wanted: " + wanted + ").";
         if (!layout.isMovable(shard)) {
-            return waiting(symptom, problem);
+            return waiting(violation, problem);
         }
         int unfit = unfit(shard);
         int[] candidates = unfit == Layout.NONE ? spareable(shard) : new int[] {unfit};
         if (candidates.length == 0) {
-            return untreated(symptom, problem + " All its servers rest.");
+            return untreated(violation, problem + " All its servers are temporarily unavailable for changes.");
         }
-        return remove(symptom, candidates[0], PlacementRule.REMOVE_SURPLUS, problem, voterGain(shard, -1));
+        return remove(violation, candidates[0], PlacementRule.REMOVE_SURPLUS, problem, voterGain(shard, -1));
     }
 
     /** The first replica that does not serve as it should, such as a copy that has just failed: a sound one must not go before it. */
@@ -240,89 +246,92 @@ final class RepairPlanner {
                 .orElse(Layout.NONE);
     }
 
-    private Finding diskFull(PlacementViolation symptom) {
-        ServerView server = layout.server(symptom.server());
+    private Finding diskFull(PlacementViolation violation) {
+        ServerView server = layout.server(violation.server());
         return untreated(
-                symptom,
+                violation,
                 "Server " + server.label() + " has " + server.diskFreeBytes() + " of " + server.diskTotalBytes()
                         + " bytes free (wanted: " + constraints.reserveBytes(server)
-                        + "). It is given no replicas.");
+                        + "). It receives no new replicas.");
     }
 
     private Finding move(
-            PlacementViolation symptom, int source, int target, PlacementRule rule, String problem, String gain) {
+            PlacementViolation violation, int source, int target, PlacementRule rule, String problem, String gain) {
         return change(
-                symptom,
+                violation,
                 new ShardOperation(OperationKind.MOVE_REPLICA, id(source), id(target)),
                 rule,
-                problem + " The one on " + layout.label(source) + " moves to " + layout.label(target) + ".",
+                problem + " The replica on " + layout.label(source) + " will move to " + layout.label(target) + ".",
                 gain);
     }
 
-    private Finding remove(PlacementViolation symptom, int source, PlacementRule rule, String problem, String gain) {
+    private Finding remove(PlacementViolation violation, int source, PlacementRule rule, String problem, String gain) {
         return change(
-                symptom,
+                violation,
                 new ShardOperation(OperationKind.REMOVE_REPLICA, id(source), null),
                 rule,
-                problem + " The one on " + layout.label(source) + " is removed.",
+                problem + " The replica on " + layout.label(source) + " will be removed.",
                 gain);
     }
 
     private Finding change(
-            PlacementViolation symptom, ShardOperation operation, PlacementRule rule, String sentence, String gain) {
-        Moves.play(layout, symptom.shard(), operation);
-        return treated(symptom, operation, rule, sentence, gain);
+            PlacementViolation violation, ShardOperation operation, PlacementRule rule, String sentence, String gain) {
+        Moves.play(layout, violation.shard(), operation);
+        return treated(violation, operation, rule, sentence, gain);
     }
 
     private Finding treated(
-            PlacementViolation symptom, ShardOperation operation, PlacementRule rule, String sentence, String gain) {
-        ShardChange remedy = new ShardChange(layout.shard(symptom.shard()).shard(), operation, rule, sentence, gain);
-        return finding(symptom, sentence, remedy, false);
+            PlacementViolation violation, ShardOperation operation, PlacementRule rule, String sentence, String gain) {
+        ShardChange remedy = new ShardChange(layout.shard(violation.shard()).shard(), operation, rule, sentence, gain);
+        return finding(violation, sentence, remedy, false);
     }
 
-    private Finding noTarget(PlacementViolation symptom, String problem, int source) {
+    private Finding noTarget(PlacementViolation violation, String problem, int source) {
         return finding(
-                symptom,
-                problem + " No server can take it (" + constraints.whyNoTarget(symptom.shard(), source) + ").",
+                violation,
+                problem + " No server can take the replica (" + constraints.whyNoTarget(violation.shard(), source)
+                        + ").",
                 null,
                 true);
     }
 
-    private Finding waiting(PlacementViolation symptom, String problem) {
-        int shard = symptom.shard();
+    private Finding waiting(PlacementViolation violation, String problem) {
+        int shard = violation.shard();
         if (layout.shard(shard).isOnHold()) {
             return untreated(
-                    symptom,
-                    problem
-                            + " It is on hold: it has no leader, its replicas differ, or an operation on it failed lately.");
+                    violation,
+                    problem + " The shard is on hold: it has no leader, its replicas differ, or an operation on it"
+                            + " failed recently.");
         }
         if (layout.isBusy(shard)) {
-            return untreated(symptom, problem + " It waits for another change of the shard.");
+            return untreated(violation, problem + " The repair is waiting for another change of the shard.");
         }
         return untreated(
-                symptom, problem + " It waits until " + labelsOfSilent(shard, layout.voters(shard)) + " answers.");
+                violation,
+                problem + " The repair waits until " + labelsOfSilent(shard, layout.voters(shard)) + " answers.");
     }
 
-    private Finding untreated(PlacementViolation symptom, String sentence) {
-        return finding(symptom, sentence, null, false);
+    private Finding untreated(PlacementViolation violation, String sentence) {
+        return finding(violation, sentence, null, false);
     }
 
     private Finding finding(
-            PlacementViolation symptom, String sentence, @Nullable ShardChange remedy, boolean needsPlace) {
+            PlacementViolation violation, String sentence, @Nullable ShardChange remedy, boolean needsPlace) {
         return new Finding(
-                symptom.kind(),
-                symptom.shard() == Layout.NONE
+                violation.kind(),
+                violation.shard() == Layout.NONE
                         ? null
-                        : layout.shard(symptom.shard()).shard(),
-                symptom.server() == Layout.NONE ? null : id(symptom.server()),
+                        : layout.shard(violation.shard()).shard(),
+                violation.server() == Layout.NONE ? null : id(violation.server()),
                 sentence,
                 remedy,
                 needsPlace);
     }
 
     /**
-     * Replicas that could leave a zone in which the shard has too many: those that shall go when all is planned together; from the most crowded zone first, then from the
-     * servers that have the most, because evening that out later would cost another copy.
+     * Replicas that could leave a zone in which the shard has too many: those that shall go when all is planned
+     * together; from the most crowded zone first, then from the servers that have the most, because rebalancing that
+     * later would cost another copy.
      */
     private int[] crowding(int shard) {
         return serving(
@@ -350,7 +359,7 @@ final class RepairPlanner {
 
     private int[] serving(int shard, IntPredicate isMeant, Comparator<Integer> order) {
         return Arrays.stream(layout.voters(shard))
-                .filter(voter -> layout.standing(voter) == ServerEligibility.SERVING)
+                .filter(voter -> layout.eligibility(voter) == ServerEligibility.SERVING)
                 .filter(isMeant)
                 .boxed()
                 .sorted(order.thenComparing(Comparator.naturalOrder()))
@@ -370,7 +379,7 @@ final class RepairPlanner {
                 .mapToObj(server -> layout.server(server).zone())
                 .findFirst()
                 .orElse("");
-        return name.isEmpty() ? "the zone without a name" : "zone " + name;
+        return name.isEmpty() ? "the unnamed zone" : "zone " + name;
     }
 
     private String voterGain(int shard, int difference) {
@@ -396,8 +405,8 @@ final class RepairPlanner {
                 .collect(Collectors.joining(", "));
     }
 
-    private String name(PlacementViolation symptom) {
-        return "Shard " + layout.shard(symptom.shard()).shard();
+    private String name(PlacementViolation violation) {
+        return "Shard " + layout.shard(violation.shard()).shard();
     }
 
     private ServerId id(int server) {

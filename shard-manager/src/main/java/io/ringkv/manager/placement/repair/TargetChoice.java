@@ -6,9 +6,8 @@ import java.util.BitSet;
 import java.util.Map;
 
 /**
- * Chooses the server for a replica that has to be placed: of those that may take it the one with the fewest replicas; of
- * equals the one that shares the fewest shards with the shard's other servers, so that the work of a server that dies falls
- * on many; of equals the first.
+ * Chooses the server for a new replica: the eligible server with the fewest replicas. Ties go to the one that shares
+ * the fewest shards with the shard's other servers, which spreads the load of a failed server, and then to the first.
  */
 final class TargetChoice {
 
@@ -51,7 +50,7 @@ final class TargetChoice {
             for (int server = servers.nextSetBit(0); server >= 0; server = servers.nextSetBit(server + 1)) {
                 if (constraints.obstacle(shard, source, server) == null) {
                     found = true;
-                    consider(server, count, layout.companions().sharedWith(server, shard, source));
+                    consider(server, count, layout.sharedShardCounts().sharedWith(server, shard, source));
                 }
             }
             if (found) {

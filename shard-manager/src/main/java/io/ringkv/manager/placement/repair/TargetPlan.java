@@ -14,22 +14,22 @@ import java.util.Objects;
 import java.util.function.IntConsumer;
 
 /**
- * Which servers shall hold the shards with which something is wrong, when all of it is mended, these shards all looked at
- * together.
+ * Plans the final servers of all shards that need repair, considering these shards together.
  *
- * <p><b>Goals.</b> As even as can be once all of it is carried out, so that nothing has to be copied a second time. The same
- * number of copies whatever part of it can start first: together with that part a new plan for the rest is as even again.
+ * <p><b>Goals.</b> As even as can be once all of it is carried out, so that nothing has to be copied a second time. The
+ * same number of copies whatever part of it can start first: together with that part a new plan for the rest is as even
+ * again.
  *
- * <p><b>Constraints.</b> Those of {@link Constraints}. No shard is copied more often than mending it takes.
+ * <p><b>Constraints.</b> Those of {@link Constraints}. No shard is copied more often than repairing it takes.
  *
- * <p><b>Algorithm.</b> (1) On a layout of its own every symptom is treated as is best at that moment, and then what shows
- * next, until nothing more does; also where the leader has to go first, or a shard is on hold, because it will be their turn
- * a little later. (2) As long as there is a chain along which places can be passed on to a server that has at least two
- * replicas less ({@link ChainSearch}), they are: the place of a new replica to any server that may have one, the place of
- * one that stays to one of the same shard that would have gone.
+ * <p><b>Algorithm.</b> (1) On a layout of its own every violation is treated as is best at that moment, and then what
+ * shows next, until nothing more does; also where the leader has to go first, or a shard is on hold, because it will be
+ * their turn a little later. (2) As long as there is a chain along which places can be passed on to a server that has
+ * at least two replicas less ({@link ChainSearch}), they are: the place of a new replica to any server that may have
+ * one, the place of one that stays to one of the same shard that would have gone.
  *
- * <p>Example: three shards leave a server, and a, b and c have equally many replicas. The first takes a, the second b; the
- * third is on c already, and would make a the second time. Instead the first one is given to c, and the third to a.
+ * <p>Example: three shards leave a server, and a, b and c have equally many replicas. The first takes a, the second b;
+ * the third is on c already, and would make a the second time. Instead the first one is given to c, and the third to a.
  *
  * <p>Used once, by one thread.
  */
@@ -41,14 +41,17 @@ final class TargetPlan implements ChainSearch.Passing {
     /** So many searches in a row may only shorten a chain: one that zones close again behind each step has no end. */
     private static final int IDLE_SEARCHES_MOST = 50;
 
-    private static final int[] NOBODY = {};
+    private static final int[] NO_SERVERS = {};
 
     /** As all is to be in the end. */
     private Layout layout;
 
     private Constraints constraints;
 
-    /** Voters of the shards of which something changes, as they are when what is under way has succeeded; null for others. */
+    /**
+     * Voters of the shards of which something changes, as they are when what is in progress has succeeded; null for
+     * others.
+     */
     private final int[][] before;
 
     private final int[] leadersBefore;
@@ -60,20 +63,20 @@ final class TargetPlan implements ChainSearch.Passing {
         this.leadersBefore = new int[now.shards()];
     }
 
-    /** For all that has to be mended in this view. */
+    /** For all that has to be repaired in this view. */
     static TargetPlan of(PlacementView view) {
         TargetPlan plan = new TargetPlan(new Layout(asItWillBe(view)));
-        plan.mend();
+        plan.repair();
         plan.passOn();
         return plan;
     }
 
-    /** Nothing has to be mended in this view. */
+    /** Nothing has to be repaired in this view. */
     static TargetPlan none(PlacementView view) {
         return new TargetPlan(new Layout(view.withShards(List.of())));
     }
 
-    /** A little later: what is under way is done, nothing is on hold, and leadership is where it shall be. */
+    /** A little later: what is in progress is done, nothing is on hold, and leadership is where it shall be. */
     private static PlacementView asItWillBe(PlacementView view) {
         PlacementView released = view.withShards(
                 view.shards().stream().map(shard -> shard.withHold(false)).toList());
@@ -81,10 +84,10 @@ final class TargetPlan implements ChainSearch.Passing {
         return isAnyBusy ? new Layout(released).asView() : released;
     }
 
-    private void mend() {
+    private void repair() {
         Layout now = layout;
         TargetPlan nothing = none(now.view());
-        for (int round = 0; round < ROUNDS_MOST && mendOnce(nothing); round++) {
+        for (int round = 0; round < ROUNDS_MOST && repairOnce(nothing); round++) {
             layout = new Layout(layout.asView());
             constraints = new Constraints(layout);
         }
@@ -101,14 +104,14 @@ final class TargetPlan implements ChainSearch.Passing {
     }
 
     /** Whether anything could be done. */
-    private boolean mendOnce(TargetPlan nothing) {
+    private boolean repairOnce(TargetPlan nothing) {
         RepairPlanner remedies = new RepairPlanner(layout, constraints, nothing);
-        boolean isAnyMended = false;
-        for (PlacementViolation symptom : PlacementChecker.symptoms(layout, constraints)) {
-            isAnyMended |=
-                    symptom.kind().changesVoters() && remedies.treat(symptom).remedy() != null;
+        boolean isAnyRepaired = false;
+        for (PlacementViolation violation : PlacementChecker.violations(layout, constraints)) {
+            isAnyRepaired |= violation.kind().changesVoters()
+                    && remedies.treat(violation).remedy() != null;
         }
-        return isAnyMended;
+        return isAnyRepaired;
     }
 
     private void passOn() {
@@ -142,7 +145,7 @@ final class TargetPlan implements ChainSearch.Passing {
         for (int shard : layout.shardsOn(source)) {
             if (mayPassOn(shard, source, target)) {
                 int leaders = leadersBefore[shard] == source ? 1 : leadersBefore[shard] == target ? -1 : 0;
-                long shared = layout.companions().sharedWith(target, shard, source);
+                long shared = layout.sharedShardCounts().sharedWith(target, shard, source);
                 if (best == Layout.NONE || leaders < bestLeaders || (leaders == bestLeaders && shared < bestShared)) {
                     best = shard;
                     bestLeaders = leaders;
@@ -174,7 +177,7 @@ final class TargetPlan implements ChainSearch.Passing {
                 ? Arrays.stream(layout.voters(shard))
                         .filter(server -> !held(shard, server))
                         .toArray()
-                : NOBODY;
+                : NO_SERVERS;
     }
 
     /** Whether the replica of the shard on this server shall go. */

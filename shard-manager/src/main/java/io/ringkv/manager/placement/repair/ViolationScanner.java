@@ -9,7 +9,7 @@ import io.ringkv.manager.placement.Successors;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Finds everything that is wrong with a layout, shard by shard and server by server. */
+/** Finds all violations in a layout, shard by shard and server by server. */
 final class ViolationScanner {
 
     private final Layout layout;
@@ -19,16 +19,16 @@ final class ViolationScanner {
         this.layout = layout;
     }
 
-    /** All symptoms, in no particular order; at most one of each kind per shard and server. */
+    /** All violations, in no particular order; at most one of each kind per shard and server. */
     static List<PlacementViolation> of(Layout layout, Constraints constraints) {
-        ViolationScanner symptoms = new ViolationScanner(layout);
+        ViolationScanner violations = new ViolationScanner(layout);
         for (int shard = 0; shard < layout.shards(); shard++) {
-            symptoms.lookAtShard(shard);
+            violations.lookAtShard(shard);
         }
         for (int server = 0; server < layout.servers(); server++) {
-            symptoms.lookAtDisk(constraints, server);
+            violations.lookAtDisk(constraints, server);
         }
-        return symptoms.found;
+        return violations.found;
     }
 
     private void lookAtShard(int shard) {
@@ -38,21 +38,21 @@ final class ViolationScanner {
             return;
         }
         if (layout.shard(shard).isBusy()) {
-            // What is under way changes all of this; it is looked at again when it is done.
+            // What is in progress changes all of this; it is looked at again when it is done.
             return;
         }
         int[] voters = layout.voters(shard);
         int wanted = layout.view().replicationFactor();
         for (int voter : voters) {
-            // In maintenance somebody is about to mend it.
+            // During maintenance an operator is expected to repair it.
             if (layout.hasFailed(shard, voter) && !layout.server(voter).isInMaintenance()) {
                 found.add(new PlacementViolation(FindingKind.DEAD_REPLICA, spare, shard, voter));
                 continue;
             }
-            switch (layout.standing(voter)) {
+            switch (layout.eligibility(voter)) {
                 case DEAD -> found.add(new PlacementViolation(FindingKind.DEAD_REPLICA, spare, shard, voter));
                 case LEAVING -> found.add(new PlacementViolation(FindingKind.DRAINING_REPLICA, spare, shard, voter));
-                case SERVING, RESTING -> {}
+                case SERVING, UNAVAILABLE -> {}
             }
         }
         if (voters.length < wanted) {
@@ -68,7 +68,7 @@ final class ViolationScanner {
         }
     }
 
-    /** By the voters it has now, whatever is under way. */
+    /** By the voters it has now, whatever is in progress. */
     private int spare(int shard) {
         List<ServerId> voters = layout.shard(shard).voters();
         int alive = 0;
@@ -83,12 +83,12 @@ final class ViolationScanner {
     private boolean isLedFromWrongServer(int shard) {
         int leader = layout.leader(shard);
         if (leader == Layout.NONE || !layout.isAlive(shard, leader)) {
-            // Nobody can be told to pass it on; the shard elects another by itself.
+            // There is no leader to instruct; the shard elects another by itself.
             return false;
         }
         boolean isToBeSpared = layout.server(leader).isReadOnly() && Successors.hasWritable(layout, shard, leader);
         return isToBeSpared
-                || layout.standing(leader) == ServerEligibility.LEAVING
+                || layout.eligibility(leader) == ServerEligibility.LEAVING
                 || layout.server(leader).isInMaintenance();
     }
 
@@ -104,7 +104,7 @@ final class ViolationScanner {
 
     private void lookAtDisk(Constraints constraints, int server) {
         ServerView seen = layout.server(server);
-        if (layout.standing(server) == ServerEligibility.SERVING
+        if (layout.eligibility(server) == ServerEligibility.SERVING
                 && seen.diskTotalBytes() > 0
                 && seen.diskFreeBytes() < constraints.reserveBytes(seen)) {
             found.add(new PlacementViolation(FindingKind.DISK_FULL, 0, Layout.NONE, server));

@@ -8,11 +8,10 @@ import io.ringkv.manager.state.event.ManagersChanged;
 import java.util.Objects;
 
 /**
- * The change of members that is under way is given up, or has ended, as its leader observed. Of no effect on any other
- * change.
+ * Records that the current membership change is being aborted or has ended. Has no effect on any other change.
  *
  * @param number of the change
- * @param phase any but BEGUN; FAILED only of one that was given up
+ * @param phase any but BEGUN; FAILED only of one that was aborted
  * @param cause what went wrong; empty if nothing did
  */
 public record AdvanceManagerChange(long number, ChangePhase phase, String cause) implements ClusterCommand {
@@ -22,7 +21,7 @@ public record AdvanceManagerChange(long number, ChangePhase phase, String cause)
         Objects.requireNonNull(phase, "phase");
         Objects.requireNonNull(cause, "cause");
         if (phase == ChangePhase.BEGUN) {
-            throw new IllegalArgumentException("a change of managers begins by another command");
+            throw new IllegalArgumentException("a membership change is started by StartManagerChange");
         }
     }
 

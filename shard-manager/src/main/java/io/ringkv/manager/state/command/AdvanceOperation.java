@@ -8,7 +8,7 @@ import io.ringkv.manager.state.OperationEvents;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports show that the present step of an operation is over.
+ * Advances an operation whose current step is complete according to reports.
  *
  * @param number of the operation
  * @param changes as the operation was when the leader decided; if it has gone on since, the command is void
@@ -24,8 +24,8 @@ public record AdvanceOperation(
                 number,
                 changes,
                 facts,
-                "does not go on by voters " + (facts == null ? "unknown" : facts.voters()),
-                (operation, books) -> StepTransitions.advance(operation, books, facts));
+                "cannot advance with voters " + (facts == null ? "unknown" : facts.voters()),
+                (operation, committed) -> StepTransitions.advance(operation, committed, facts));
     }
 
     @Override

@@ -7,7 +7,7 @@ import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.OperationEvents;
 
 /**
- * Somebody wants an operation undone. It ends as DONE all the same if it turns out to have been done before.
+ * Cancels an operation at an operator's request. It still ends as DONE if it turns out to have taken effect already.
  *
  * @param number of the operation
  */
@@ -21,8 +21,8 @@ public record CancelOperation(long number) implements ClusterCommand {
                 null,
                 null,
                 "can no longer be cancelled",
-                (operation, books) ->
-                        StepTransitions.undo(operation, books, UndoGoal.CANCEL, "Cancelled by an operator.", 0));
+                (operation, committed) ->
+                        StepTransitions.undo(operation, committed, UndoGoal.CANCEL, "Cancelled by an operator.", 0));
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.ringkv.manager.state.command;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 
-/** A request in the manager's log. */
+/** A command in the manager's log. */
 public sealed interface ClusterCommand
         permits CreateCluster,
                 RegisterServer,
@@ -30,8 +30,8 @@ public sealed interface ClusterCommand
                 RecoverShard {
 
     /**
-     * What this command comes to in this state. Never throws for a refusal: whatever was logged is applied on every member
-     * again and again.
+     * Evaluates this command against the state. Never throws for a refusal, because every member applies, and may
+     * replay, whatever was logged.
      */
     Decision decide(ClusterState state);
 
@@ -50,25 +50,25 @@ public sealed interface ClusterCommand
      * @param <R> what they give
      */
     interface Cases<R> {
-        /** The cluster shall come into being. */
+        /** Creates the cluster. */
         R create(CreateCluster command);
 
         /** A server makes itself known. */
         R register(RegisterServer command);
 
-        /** First placement. */
+        /** Initial placement. */
         R place(PlaceShards command);
 
-        /** A server is heard, or silent. */
+        /** Marks a server as up or DOWN. */
         R mark(MarkServer command);
 
         /** First leaders need no more moving. */
         R settle(SettleLeaders command);
 
-        /** A server shall be emptied, or kept. */
+        /** Starts or stops draining a server. */
         R drain(DrainServer command);
 
-        /** A server is worked on, or no longer. */
+        /** Starts or ends a server's maintenance. */
         R maintain(MaintainServer command);
 
         /** The time of a maintenance is over. */
@@ -77,7 +77,7 @@ public sealed interface ClusterCommand
         /** Part of the time of a maintenance is over. */
         R countMaintenance(CountMaintenance command);
 
-        /** A server shall be no part of the cluster any more. */
+        /** Removes a server. */
         R remove(RemoveServer command);
 
         /** Shards shall have so many replicas. */
@@ -92,22 +92,22 @@ public sealed interface ClusterCommand
         /** An operation is to be undone. */
         R undo(UndoOperation command);
 
-        /** Somebody wants an operation undone. */
+        /** Cancels an operation. */
         R cancel(CancelOperation command);
 
         /** Operations are to wait, or to go on. */
         R pause(PauseOperations command);
 
         /** A replica that belongs nowhere is to be deleted. */
-        R orderCleaning(OrderDeletion command);
+        R orderDeletion(OrderDeletion command);
 
         /** A replica was deleted. */
-        R confirmCleaning(ConfirmDeletion command);
+        R confirmDeletion(ConfirmDeletion command);
 
         /** A manager stands by. */
         R registerStandby(RegisterStandby command);
 
-        /** A standby is sent away. */
+        /** Removes a standby. */
         R forgetStandby(ForgetStandby command);
 
         /** A member of the manager group is to come or to go. */
@@ -116,7 +116,7 @@ public sealed interface ClusterCommand
         /** A change of members went on or ended. */
         R advanceManagerChange(AdvanceManagerChange command);
 
-        /** A shard goes on from one replica, with loss. */
+        /** Recovers a shard from one replica, with data loss. */
         R recover(RecoverShard command);
     }
 }

@@ -9,7 +9,7 @@ import io.ringkv.manager.state.event.DeletionDone;
 import java.util.Objects;
 
 /**
- * A server reports that it has deleted a replica as it was told, or it is gone for good.
+ * Records that a server has deleted a replica as instructed, or has been removed.
  *
  * @param shard of which shard
  * @param server at which server
@@ -25,7 +25,7 @@ public record ConfirmDeletion(ShardId shard, ServerId server, long epoch) implem
 
     @Override
     public Decision decide(ClusterState state) {
-        PendingDeletion present = state.operations().cleaning(shard, server);
+        PendingDeletion present = state.operations().deletion(shard, server);
         return present == null || present.epoch() != epoch
                 ? Decision.nothing()
                 : Decision.of(new DeletionDone(shard, server));
@@ -38,6 +38,6 @@ public record ConfirmDeletion(ShardId shard, ServerId server, long epoch) implem
 
     @Override
     public <R> R match(Cases<R> cases) {
-        return cases.confirmCleaning(this);
+        return cases.confirmDeletion(this);
     }
 }

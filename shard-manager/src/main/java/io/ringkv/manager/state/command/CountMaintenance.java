@@ -9,8 +9,8 @@ import io.ringkv.manager.state.event.MaintenanceSet;
 import java.util.Objects;
 
 /**
- * The leader has counted part of the time of a maintenance. Logged now and then, so that the next leader goes on from there
- * and does not begin anew.
+ * Records the remaining time of a maintenance. Logged periodically, so that the next leader continues the count instead
+ * of restarting it.
  *
  * @param server which
  * @param number number of the mark; another one by now is left alone

@@ -8,30 +8,31 @@ import io.ringkv.manager.state.event.ClusterCreated;
 import java.util.Objects;
 
 /**
- * The cluster shall come into being. Proposed by every member that becomes ready to lead a log without a cluster; the first
- * one counts, and as all members hold the same founding, it does not matter which.
+ * Creates the cluster. Proposed by every member that becomes the ready leader of a log without a cluster. The first one
+ * takes effect; all members hold the same bootstrap record, so it does not matter which.
  *
- * @param founding how
+ * @param bootstrapRecord how
  */
-public record CreateCluster(BootstrapRecord founding) implements ClusterCommand {
+public record CreateCluster(BootstrapRecord bootstrapRecord) implements ClusterCommand {
 
     /** May not be null. */
     public CreateCluster {
-        Objects.requireNonNull(founding, "founding");
+        Objects.requireNonNull(bootstrapRecord, "founding");
     }
 
     @Override
     public Decision decide(ClusterState state) {
-        BootstrapRecord existing = state.founding();
+        BootstrapRecord existing = state.bootstrapRecord();
         if (existing == null) {
-            return Decision.of(new ClusterCreated(founding));
+            return Decision.of(new ClusterCreated(bootstrapRecord));
         }
-        if (existing.cluster().equals(founding.cluster())) {
+        if (existing.cluster().equals(bootstrapRecord.cluster())) {
             return Decision.nothing();
         }
         return Decision.refuse(
                 ErrorCode.ALREADY_BOOTSTRAPPED,
-                "The log holds cluster " + existing.cluster() + "; " + founding.cluster() + " cannot be created in it");
+                "The log holds cluster " + existing.cluster() + "; " + bootstrapRecord.cluster()
+                        + " cannot be created in it");
     }
 
     @Override

@@ -9,13 +9,12 @@ import io.ringkv.manager.state.event.ServerDrainSet;
 import java.util.Objects;
 
 /**
- * An operator wants a server emptied, or kept after all. Replicas that have left by then come back only as far as balance
- * brings them.
+ * Starts or stops draining a server. After a drain is stopped, replicas return only through rebalancing.
  *
  * <p>Refused if the servers that stay could not hold all replicas of a shard.
  *
  * @param server which
- * @param on true to empty it, false to keep it
+ * @param on true to drain it, false to stop draining it
  */
 public record DrainServer(ServerId server, boolean on) implements ClusterCommand {
 
@@ -43,8 +42,8 @@ public record DrainServer(ServerId server, boolean on) implements ClusterCommand
                     ErrorCode.SAFETY_REFUSED,
                     "Without server " + label + " there are " + staying + " usable servers for a replication factor of "
                             + state.replicationFactor(),
-                    "Add a server first, bring back one that is down, or lower the factor: ringkv cluster set"
-                            + " replication-factor N.");
+                    "Add a server first, bring back one that is down, or lower the replication factor:"
+                            + " ringkv cluster set replication-factor N.");
         }
         return Decision.of(new ServerDrainSet(server, on));
     }

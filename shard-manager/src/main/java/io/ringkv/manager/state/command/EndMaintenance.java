@@ -9,7 +9,7 @@ import io.ringkv.manager.state.event.MaintenanceSet;
 import java.util.Objects;
 
 /**
- * The leader has counted the time of a maintenance to its end.
+ * Ends a maintenance whose time has expired.
  *
  * @param server which
  * @param number number of the mark; another one by now is left alone

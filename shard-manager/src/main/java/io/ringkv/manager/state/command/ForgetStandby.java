@@ -8,7 +8,7 @@ import io.ringkv.manager.state.event.StandbyForgotten;
 import java.util.Objects;
 
 /**
- * An operator sends a standby away.
+ * Removes a standby at an operator's request.
  *
  * @param manager who
  */
@@ -28,7 +28,7 @@ public record ForgetStandby(ManagerId manager) implements ClusterCommand {
                 ? Decision.refuse(
                         ErrorCode.SAFETY_REFUSED,
                         "Manager " + manager + " is about to become a member",
-                        "Wait until it is one; see ringkv manager list.")
+                        "Wait until the change has finished; see ringkv manager list.")
                 : Decision.of(new StandbyForgotten(manager));
     }
 

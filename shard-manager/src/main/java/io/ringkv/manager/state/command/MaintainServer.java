@@ -10,7 +10,7 @@ import io.ringkv.manager.state.event.MaintenanceSet;
 import java.util.Objects;
 
 /**
- * An operator begins to work on a server, or is done. Begun again it lasts anew.
+ * Starts or ends a server's maintenance. Starting it again restarts its timer.
  *
  * @param server which
  * @param millis how long at most; 0 to end it

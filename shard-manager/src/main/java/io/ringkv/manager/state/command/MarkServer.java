@@ -10,11 +10,11 @@ import io.ringkv.manager.state.event.ServerMarked;
 import java.util.Objects;
 
 /**
- * The leader found a server alive, or silent for too long.
+ * Marks a server as up or DOWN, based on its heartbeats.
  *
  * @param server which
  * @param from its state when the leader decided; if it is another by now, the command is void
- * @param to DOWN; or, when it is heard, ACTIVE, or DRAINING if it shall be emptied
+ * @param to DOWN; or, if it sends heartbeats, ACTIVE or DRAINING
  */
 public record MarkServer(ServerId server, ServerState from, ServerState to) implements ClusterCommand {
 

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 
 /**
- * A server reports a replica of a shard in which it does not vote and that nothing is under way for: it is to delete it.
+ * Orders the deletion of a stray replica: one on a server that is not a voter, in a shard without a running operation.
  * Refused unless the reported voters are exactly the published ones.
  *
  * @param shard of which shard
@@ -43,7 +43,7 @@ public record OrderDeletion(
         if (!state.servers().containsKey(server)) {
             return Decision.refuse(ErrorCode.SERVER_NOT_FOUND, "Server " + server + " is not registered");
         }
-        PendingDeletion present = state.operations().cleaning(shard, server);
+        PendingDeletion present = state.operations().deletion(shard, server);
         if (present != null && present.epoch() > epochSeen) {
             return Decision.nothing();
         }
@@ -57,7 +57,7 @@ public record OrderDeletion(
         }
         GroupId group = isOfFormer ? known.formerGroup() : known.record().group();
         if (group == null) {
-            return Decision.refuse(ErrorCode.CONDITION_FAILED, "Shard " + shard + " has no former incarnation");
+            return Decision.refuse(ErrorCode.CONDITION_FAILED, "Shard " + shard + " has no previous incarnation");
         }
         VoterConfiguration reason = isOfFormer ? RecoverShard.beyondFormer(facts.voters()) : facts;
         long epoch = Math.max(known.reservedEpoch(), epochSeen) + 1;
@@ -71,6 +71,6 @@ public record OrderDeletion(
 
     @Override
     public <R> R match(Cases<R> cases) {
-        return cases.orderCleaning(this);
+        return cases.orderDeletion(this);
     }
 }

@@ -5,7 +5,7 @@ import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.event.OperationsPaused;
 
 /**
- * Somebody wants all operations to wait, or to go on. Those under way finish the change of a voter that they have begun.
+ * Pauses or resumes all operations. Running operations finish the voter change that they have begun.
  *
  * @param paused whether they shall wait
  */

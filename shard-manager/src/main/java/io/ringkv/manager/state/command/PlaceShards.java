@@ -18,10 +18,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * First placement of all shards. Group ids and lineages are random and therefore minted by whoever proposes it.
+ * Makes the initial placement of all shards. Group ids and lineages are random, so the proposer generates them.
  *
- * <p>Placement is made once for all: a second one, however it came about, is refused, because the servers may hold data of
- * the first.
+ * <p>Placement is made once for all: a second one, however it came about, is refused, because the servers may hold data
+ * of the first.
  *
  * @param shards all shards, as they shall be
  */
@@ -36,22 +36,22 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
 
     @Override
     public Decision decide(ClusterState state) {
-        BootstrapRecord founding = state.founding();
-        if (founding == null) {
+        BootstrapRecord bootstrapRecord = state.bootstrapRecord();
+        if (bootstrapRecord == null) {
             return Decision.refuse(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
         }
         if (state.isPlaced()) {
             return Decision.refuse(
-                    ErrorCode.CONDITION_FAILED, "The " + state.shards().size() + " shards are placed already");
+                    ErrorCode.CONDITION_FAILED, "The " + state.shards().size() + " shards are already placed");
         }
-        String flaw = flaw(state, founding);
+        String flaw = flaw(state, bootstrapRecord);
         return flaw == null
                 ? Decision.of(new ShardsPlaced(shards))
                 : Decision.refuse(ErrorCode.INVALID_ARGUMENT, "The placement is not valid: " + flaw);
     }
 
-    private @Nullable String flaw(ClusterState state, BootstrapRecord founding) {
-        ClusterSettings settings = founding.settings();
+    private @Nullable String flaw(ClusterState state, BootstrapRecord bootstrapRecord) {
+        ClusterSettings settings = bootstrapRecord.settings();
         if (shards.size() != settings.shards()) {
             return "it has " + shards.size() + " shards, not " + settings.shards();
         }
@@ -62,8 +62,8 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
                 || distinct(shards.stream().map(ManagedShard::lineage).toList()) != shards.size()) {
             return "a group id or lineage occurs twice";
         }
-        if (!coversRing(founding)) {
-            return "the ranges do not cover the ring once";
+        if (!coversRing(bootstrapRecord)) {
+            return "the ranges do not cover the ring exactly once";
         }
         for (ManagedShard shard : shards) {
             String shardFlaw = flaw(state, shard);
@@ -100,9 +100,9 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
         return null;
     }
 
-    private boolean coversRing(BootstrapRecord founding) {
+    private boolean coversRing(BootstrapRecord bootstrapRecord) {
         List<ShardRecord> records = shards.stream().map(ManagedShard::record).toList();
-        return new ShardMap(founding.cluster(), 0, 0, records, List.of(), List.of()).isComplete();
+        return new ShardMap(bootstrapRecord.cluster(), 0, 0, records, List.of(), List.of()).isComplete();
     }
 
     private static <T> int distinct(List<T> values) {

@@ -22,16 +22,17 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * An operator accepts the loss of what only the lost replicas of a shard held: it goes on from one that is left. That its
- * majority is lost is what the leader has observed; a command decided by a deposed leader is void.
+ * Recovers a shard from one surviving replica, after an operator has accepted the loss of what only the other replicas
+ * held. It relies on the leader's observation that the majority is lost, so it has no effect if that leader was
+ * deposed.
  *
- * <p>The former incarnation gets no quorum from this survivor any more, once its server obeyed; and whoever asks for the shard
- * by the new map is refused by replicas of the former one, because incarnations differ.
+ * <p>Once the survivor's server has carried out the recovery, the previous incarnation can no longer use it for a
+ * quorum. Replicas of the previous incarnation reject requests made with the new map, because the incarnations differ.
  *
  * @param shard which
  * @param survivor where the replica is that is left
  * @param former its Raft group: the present one, or, when an earlier recovery came to nothing, the one before
- * @param group of the new incarnation; random, and therefore minted by whoever proposes it
+ * @param group of the new incarnation; random, so the proposer generates it
  * @param loss what may be lost, for the audit trail
  */
 public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, GroupId group, String loss)
@@ -63,7 +64,7 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         }
         ServerState present = state.stateOf(survivor);
         if (present == null || present == ServerState.REMOVED) {
-            return Decision.refuse(ErrorCode.SERVER_NOT_FOUND, "Server " + survivor + " is no part of the cluster");
+            return Decision.refuse(ErrorCode.SERVER_NOT_FOUND, "Server " + survivor + " is not part of the cluster");
         }
         boolean ofPresent = former.equals(known.record().group())
                 && state.possibleHolders(known).contains(survivor);
@@ -71,10 +72,10 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         if (!ofPresent && !ofFormer) {
             return Decision.refuse(
                     ErrorCode.CONDITION_FAILED,
-                    "Server " + survivor + " has no replica that shard " + shard + " could go on from");
+                    "Server " + survivor + " has no replica that shard " + shard + " could be recovered from");
         }
         if (group.equals(known.record().group()) || group.equals(known.formerGroup())) {
-            return Decision.refuse(ErrorCode.INVALID_ARGUMENT, "A recovered shard needs a group of its own");
+            return Decision.refuse(ErrorCode.INVALID_ARGUMENT, "A recovered shard needs a new Raft group id");
         }
         List<ClusterEvent> events = new ArrayList<>();
         Operation underWay = state.operations().of(shard);
@@ -83,7 +84,7 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         }
         ManagedShard next =
                 (underWay == null ? known : known.withReserved(underWay.epoch())).recovered(survivor, former, group);
-        events.add(new ShardRecovered(next, cleanings(state, known, next), loss));
+        events.add(new ShardRecovered(next, deletions(state, known, next), loss));
         return new Decision(events, null);
     }
 
@@ -105,9 +106,9 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
                 "the shard is recovered in a new incarnation");
     }
 
-    private List<PendingDeletion> cleanings(ClusterState state, ManagedShard known, ManagedShard next) {
+    private List<PendingDeletion> deletions(ClusterState state, ManagedShard known, ManagedShard next) {
         VoterConfiguration beyond = beyondFormer(List.of(survivor));
-        List<PendingDeletion> cleanings = new ArrayList<>();
+        List<PendingDeletion> deletions = new ArrayList<>();
         Set<ServerId> holders = new TreeSet<>(known.record().voters());
         Operation underWay = state.operations().of(shard);
         if (underWay != null && underWay.order().target() != null) {
@@ -117,10 +118,10 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         for (ServerId voter : holders) {
             boolean mayReturn = !voter.equals(survivor) && state.stateOf(voter) != ServerState.REMOVED;
             if (mayReturn) {
-                cleanings.add(new PendingDeletion(shard, known.record().group(), voter, next.reservedEpoch(), beyond));
+                deletions.add(new PendingDeletion(shard, known.record().group(), voter, next.reservedEpoch(), beyond));
             }
         }
-        return cleanings;
+        return deletions;
     }
 
     @Override

@@ -14,10 +14,10 @@ import io.ringkv.manager.state.event.ServerRegistered;
 import java.util.Objects;
 
 /**
- * A server makes itself known, or known again after a restart.
+ * Registers a server, for the first time or after a restart.
  *
  * @param server its identity, from its data directory
- * @param wantedLabel name for people; empty to keep the present one, or to be given the next free of s1, s2, …
+ * @param wantedLabel display name; empty to keep the present one, or to be given the next free of s1, s2, …
  * @param addresses where it is reached
  * @param zone failure domain; may be empty
  * @param version version of its software
@@ -60,9 +60,9 @@ public record RegisterServer(
             return Decision.refuse(
                     ErrorCode.LABEL_IN_USE,
                     "Label " + wantedLabel + " belongs to another server",
-                    "If this is that server and its disk is not mounted, mount it and start again. If it lost its data, take the"
-                            + " old one out first: ringkv server remove " + wantedLabel
-                            + " --force. Else choose another label, or none to be given one.");
+                    "If this is that server and its disk is not mounted, mount it and start again. If it"
+                            + " lost its data, remove the old server first: ringkv server remove " + wantedLabel
+                            + " --force. Otherwise choose another label, or omit the label to have one assigned.");
         }
         return known == null ? decideForNew(state) : decideForKnown(known);
     }
@@ -88,12 +88,12 @@ public record RegisterServer(
             return Decision.refuse(
                     ErrorCode.SERVER_REMOVED, "Server " + server + " (" + record.label() + ") was removed");
         }
-        if (!addresses.isSameDoorsAs(record)) {
+        if (!addresses.hasSameFixedAddressesAs(record)) {
             return Decision.refuse(
                     ErrorCode.ADDRESS_CHANGED,
                     "Server " + server + " (" + record.label() + ") is registered at "
-                            + ServerAddresses.of(record).describe() + " and now says " + addresses.describe()
-                            + "; addresses are fixed for the life of a server");
+                            + ServerAddresses.of(record).describe() + " but now advertises " + addresses.describe()
+                            + "; a server's addresses cannot change");
         }
         RegisteredServer changed = new RegisteredServer(
                 record(wantedLabel.isEmpty() ? record.label() : wantedLabel, record.state()),

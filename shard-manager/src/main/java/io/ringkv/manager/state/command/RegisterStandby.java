@@ -11,10 +11,10 @@ import io.ringkv.manager.state.event.StandbyRegistered;
 import java.util.Objects;
 
 /**
- * A manager makes itself known that is ready to become a member. Done again it changes nothing.
+ * Registers a manager as a standby. Idempotent.
  *
  * @param manager who
- * @param wantedLabel its name for people; if it is taken, a number is added; empty for the next free one
+ * @param wantedLabel its display name; if it is taken, a number is added; empty for the next free one
  * @param addresses where others reach it; none for HTTP
  */
 public record RegisterStandby(ManagerId manager, String wantedLabel, ServerAddresses addresses)
@@ -45,7 +45,8 @@ public record RegisterStandby(ManagerId manager, String wantedLabel, ServerAddre
         if (known == null && roster.standbys().size() >= ManagerRoster.STANDBYS_MAX) {
             return Decision.refuse(
                     ErrorCode.SAFETY_REFUSED,
-                    roster.standbys().size() + " managers stand by (limit: " + ManagerRoster.STANDBYS_MAX + ")",
+                    roster.standbys().size() + " managers are already standbys (limit: " + ManagerRoster.STANDBYS_MAX
+                            + ")",
                     "Remove one that is not needed: ringkv manager remove ID.");
         }
         ManagerRecord record = new ManagerRecord(

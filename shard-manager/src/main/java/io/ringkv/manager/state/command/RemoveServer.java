@@ -16,9 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server shall be no part of the cluster any more, for ever. Refused while a shard has it for a voter, or may have it by
- * now because it is being added; by force also then, if it is DOWN and every such shard keeps a majority of voters that are
- * not: its replicas are then replaced like those of any dead server, only that it can never come back with them.
+ * Removes a server from the cluster permanently. Refused while it is a voter of a shard, or may have become one through
+ * a running operation. With force it is still removed if it is DOWN and every such shard keeps a majority of voters
+ * that are not. Its replicas are then replaced like those of any dead server, but it can never return with them.
  *
  * <p>A leader's decision, because with force the leader has looked at the health of those that stay.
  *
@@ -48,17 +48,17 @@ public record RemoveServer(ServerId server, boolean force) implements ClusterCom
         if (coming != null && !force) {
             return Decision.refuse(
                     ErrorCode.SAFETY_REFUSED,
-                    "Operation " + coming.number() + " brings a replica of shard "
+                    "Operation " + coming.number() + " is bringing a replica of shard "
                             + coming.order().shard() + " to server "
                             + known.record().label(),
-                    "Wait until it is over, or cancel it.");
+                    "Wait until it has finished, or cancel it.");
         }
         if (held.isEmpty() && known.isUsable() && state.usableServersWithout(server) < state.replicationFactor()) {
             return Decision.refuse(
                     ErrorCode.SAFETY_REFUSED,
                     "Without server " + known.record().label() + " there are " + state.usableServersWithout(server)
                             + " usable servers for a replication factor of " + state.replicationFactor(),
-                    "Add a server first, or lower the factor: ringkv cluster set replication-factor N.");
+                    "Add a server first, or lower the replication factor: ringkv cluster set replication-factor N.");
         }
         if (held.isEmpty()) {
             return Decision.of(new ServerRemoved(server, List.of()));
@@ -88,10 +88,9 @@ public record RemoveServer(ServerId server, boolean force) implements ClusterCom
             return Decision.refuse(
                     ErrorCode.SAFETY_REFUSED,
                     "Without server " + label + " " + name(lost)
-                            + " would have no majority of voters for ever, and what"
-                            + " was written to it would be lost",
+                            + " would permanently have no majority of voters, and the data would be lost",
                     lost.stream().anyMatch(shard -> isChanging(state, shard))
-                            ? "Bring it back; or wait until the operation on the shard is over, and ask again."
+                            ? "Bring the server back, or wait until the operation on the shard has finished and try again."
                             : "Bring back this server, or another one that holds the same shards.");
         }
         return Decision.of(new ServerRemoved(
@@ -105,13 +104,14 @@ public record RemoveServer(ServerId server, boolean force) implements ClusterCom
             return Decision.refuse(
                     ErrorCode.SAFETY_REFUSED,
                     sentence,
-                    "Empty it first: ringkv server drain " + label + " --wait; then remove it.");
+                    "Drain it first: ringkv server drain " + label + " --wait; then remove it.");
         }
         long lost = held.stream().filter(shard -> !keepsMajority(state, shard)).count();
         String advice = lost > 0
                 ? "Bring it back: " + lost + " of these shards have no majority without it."
-                : "Wait until its replicas are replaced; or use --force: no acknowledged write is lost then, the shards"
-                        + " go on with one replica less until they are repaired, and the server can never come back.";
+                : "Wait until its replicas are replaced, or use --force. With --force no acknowledged"
+                        + " write is lost, the shards continue with one replica fewer until they are repaired,"
+                        + " and the server can never rejoin.";
         return Decision.refuse(ErrorCode.SAFETY_REFUSED, sentence, advice);
     }
 

@@ -8,7 +8,7 @@ import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.event.ReplicationFactorSet;
 
 /**
- * An operator wants another number of replicas of each shard. Shard by shard gets there; this is only the wish.
+ * Sets the target number of replicas per shard. Operations then adjust the shards one by one.
  *
  * @param replicationFactor voters per shard
  */
@@ -38,8 +38,8 @@ public record SetReplicationFactor(int replicationFactor) implements ClusterComm
                     ErrorCode.SAFETY_REFUSED,
                     "A replication factor of " + replicationFactor + " needs as many usable servers, and there are "
                             + usable,
-                    "Start " + (replicationFactor - usable) + " more, or keep those that are draining: ringkv server"
-                            + " undrain.");
+                    "Start " + (replicationFactor - usable)
+                            + " more, or stop draining servers: ringkv server undrain.");
         }
         return Decision.of(new ReplicationFactorSet(state.replicationFactor(), replicationFactor));
     }

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * First leaders need no more moving: they are where they should be, or the tries are used up.
+ * Records that the initial leaders of shards need no more moving: they are on the chosen servers, or the attempts are
+ * used up.
  *
  * @param shards which; those settled already are passed over
  */

@@ -12,13 +12,13 @@ import io.ringkv.manager.state.event.ManagersChanged;
 import java.util.Objects;
 
 /**
- * One member of the manager group is to come or to go. From the moment this is applied the log says which change is under
- * way, and no other begins until this one has ended.
+ * Starts adding or removing one member of the manager group. Once this is applied, no other membership change starts
+ * until this one has ended.
  *
  * @param manager who
  * @param addition a standby becomes a member; else a member goes
  * @param isOperators an operator wants it
- * @param reason why, for people
+ * @param reason why, as human-readable text
  */
 public record StartManagerChange(ManagerId manager, boolean addition, boolean isOperators, String reason)
         implements ClusterCommand {
@@ -39,8 +39,8 @@ public record StartManagerChange(ManagerId manager, boolean addition, boolean is
                     ? Decision.nothing()
                     : Decision.refuse(
                             ErrorCode.SAFETY_REFUSED,
-                            "Another change of the manager group is under way: " + present.text(),
-                            "Wait until it has ended; see ringkv manager list.");
+                            "Another change of the manager group is in progress: " + present.text(),
+                            "Wait until it has finished; see ringkv manager list.");
         }
         return addition ? add(roster) : remove(roster);
     }
@@ -51,7 +51,7 @@ public record StartManagerChange(ManagerId manager, boolean addition, boolean is
         }
         ManagerRecord standby = roster.standby(manager);
         if (standby == null) {
-            return Decision.refuse(ErrorCode.MANAGER_NOT_FOUND, "No manager " + manager + " stands by");
+            return Decision.refuse(ErrorCode.MANAGER_NOT_FOUND, "Manager " + manager + " is not a standby");
         }
         if (roster.members().size() >= ManagerRoster.MEMBERS_MAX) {
             return Decision.refuse(

@@ -20,7 +20,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An operation shall begin. Refused while another one changes the same shard.
+ * Starts an operation. Refused while another one is changing the same shard.
  *
  * @param order what it is to do
  */
@@ -33,8 +33,8 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
 
     @Override
     public Decision decide(ClusterState state) {
-        CommittedShardState books = state.booksOf(order.shard());
-        if (books == null) {
+        CommittedShardState committed = state.committedStateOf(order.shard());
+        if (committed == null) {
             return Decision.refuse(ErrorCode.SHARD_NOT_FOUND, "Shard " + order.shard() + " does not exist");
         }
         Operations operations = state.operations();
@@ -42,25 +42,25 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
         if (other != null) {
             return Decision.refuse(
                     ErrorCode.CONDITION_FAILED,
-                    "Operation " + other.number() + " changes shard " + order.shard() + " already",
-                    "Wait until it is over, or cancel it.");
+                    "Operation " + other.number() + " is already changing shard " + order.shard(),
+                    "Wait until it has finished, or cancel it.");
         }
         if (operations.running().size() >= Operations.MAX_RUNNING) {
             return Decision.refuse(
                     ErrorCode.OVERLOADED,
-                    operations.running().size() + " operations run; the limit is " + Operations.MAX_RUNNING);
+                    operations.running().size() + " operations are running; the limit is " + Operations.MAX_RUNNING);
         }
         if (operations.paused() && order.requester() == Requester.POLICY) {
             return Decision.refuse(ErrorCode.CONDITION_FAILED, "Operations are paused");
         }
-        String flaw = flaw(state, books);
+        String flaw = flaw(state, committed);
         return flaw == null
-                ? Decision.of(new OperationChanged(StepTransitions.begin(operations.started() + 1, order, books)))
+                ? Decision.of(new OperationChanged(StepTransitions.begin(operations.started() + 1, order, committed)))
                 : Decision.refuse(ErrorCode.SAFETY_REFUSED, "Shard " + order.shard() + ": " + flaw);
     }
 
-    private @Nullable String flaw(ClusterState state, CommittedShardState books) {
-        List<ServerId> voters = books.voters();
+    private @Nullable String flaw(ClusterState state, CommittedShardState committed) {
+        List<ServerId> voters = committed.voters();
         ServerId source = order.source();
         if (source != null && !voters.contains(source)) {
             return "server " + source + " has no replica of it";
@@ -69,29 +69,29 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
             return "its only replica would be removed";
         }
         ServerId target = order.target();
-        return target == null ? null : flawOfTarget(state, books, target);
+        return target == null ? null : flawOfTarget(state, committed, target);
     }
 
-    private @Nullable String flawOfTarget(ClusterState state, CommittedShardState books, ServerId target) {
+    private @Nullable String flawOfTarget(ClusterState state, CommittedShardState committed, ServerId target) {
         RegisteredServer server = state.servers().get(target);
         if (server == null || server.record().state() != ServerState.ACTIVE) {
             return "server " + target + " is not ACTIVE";
         }
         if (order.kind() == OperationKind.TRANSFER_LEADER) {
-            return books.voters().contains(target) ? null : "server " + target + " has no replica of it";
+            return committed.voters().contains(target) ? null : "server " + target + " has no replica of it";
         }
-        if (books.voters().contains(target)) {
-            return "server " + target + " has a replica of it already";
+        if (committed.voters().contains(target)) {
+            return "server " + target + " already has a replica of it";
         }
-        if (books.cleaning().contains(target)) {
-            return "server " + target + " has not yet deleted a former replica of it";
+        if (committed.pendingDeletions().contains(target)) {
+            return "server " + target + " has not yet deleted its old replica of it";
         }
         int level = state.requireShard(order.shard()).level();
         if (server.levelHighest() < level) {
             return "it is at level " + level + ", which " + target + " cannot apply";
         }
-        if (order.kind() == OperationKind.ADD_REPLICA && books.voters().size() >= Limits.MAX_REPLICATION_FACTOR) {
-            return "it has " + books.voters().size() + " replicas; the limit is " + Limits.MAX_REPLICATION_FACTOR;
+        if (order.kind() == OperationKind.ADD_REPLICA && committed.voters().size() >= Limits.MAX_REPLICATION_FACTOR) {
+            return "it has " + committed.voters().size() + " replicas; the limit is " + Limits.MAX_REPLICATION_FACTOR;
         }
         return null;
     }

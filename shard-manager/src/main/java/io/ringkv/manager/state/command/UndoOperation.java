@@ -8,12 +8,12 @@ import io.ringkv.manager.state.OperationEvents;
 import java.util.Objects;
 
 /**
- * An operation does not come on and is to be undone, or its undoing needs a higher fence.
+ * Starts undoing an operation that cannot make progress, or gives its undo a higher fence.
  *
  * @param number of the operation
  * @param changes as the operation was when the leader decided; if it has gone on since, the command is void
  * @param goal what then; RETRY comes to FAIL after the last attempt
- * @param cause why, for people
+ * @param cause why, as human-readable text
  * @param epochSeen highest replica epoch that reports show; the next fence is above it
  */
 public record UndoOperation(long number, long changes, UndoGoal goal, String cause, long epochSeen)
@@ -33,7 +33,7 @@ public record UndoOperation(long number, long changes, UndoGoal goal, String cau
                 changes,
                 null,
                 "has nothing to undo",
-                (operation, books) -> StepTransitions.undo(operation, books, goal, cause, epochSeen));
+                (operation, committed) -> StepTransitions.undo(operation, committed, goal, cause, epochSeen));
     }
 
     @Override

@@ -5,20 +5,20 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * The cluster came into being.
+ * The cluster was created.
  *
- * @param founding how
+ * @param bootstrapRecord how
  */
-public record ClusterCreated(BootstrapRecord founding) implements ClusterEvent {
+public record ClusterCreated(BootstrapRecord bootstrapRecord) implements ClusterEvent {
 
     /** May not be null. */
     public ClusterCreated {
-        Objects.requireNonNull(founding, "founding");
+        Objects.requireNonNull(bootstrapRecord, "founding");
     }
 
     @Override
     public ClusterState foldInto(ClusterState state) {
-        return state.withFounding(founding);
+        return state.withBootstrapRecord(bootstrapRecord);
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.ringkv.manager.state.event;
 import io.ringkv.manager.state.ClusterMachine;
 import io.ringkv.manager.state.ClusterState;
 
-/** A fact in the history of the cluster: what a command changed. */
+/** An event in the cluster's history, which records a change made by a command. */
 public sealed interface ClusterEvent
         permits ClusterCreated,
                 ServerRegistered,
@@ -39,13 +39,13 @@ public sealed interface ClusterEvent
      * @param <R> what they give
      */
     interface Cases<R> {
-        /** The cluster came into being. */
+        /** The cluster was created. */
         R created(ClusterCreated event);
 
-        /** A server is new, or told something new of itself. */
+        /** A server registered, or updated its registration. */
         R registered(ServerRegistered event);
 
-        /** First placement was made. */
+        /** Initial placement was made. */
         R placed(ShardsPlaced event);
 
         /** A server changed its state. */
@@ -54,10 +54,10 @@ public sealed interface ClusterEvent
         /** First leaders are settled. */
         R settled(LeadersSettled event);
 
-        /** A server is to be emptied, or to be kept. */
+        /** The draining of a server started or stopped. */
         R drainSet(ServerDrainSet event);
 
-        /** A server is worked on, or no longer. */
+        /** The maintenance of a server was set or ended. */
         R maintenanceSet(MaintenanceSet event);
 
         /** A server is no part of the cluster any more. */
@@ -76,21 +76,21 @@ public sealed interface ClusterEvent
         R paused(OperationsPaused event);
 
         /** A replica is to be deleted. */
-        R cleaningOrdered(DeletionOrdered event);
+        R deletionOrdered(DeletionOrdered event);
 
-        /** A replica was deleted, or is out of reach for ever. */
-        R cleaningDone(DeletionDone event);
+        /** A replica was deleted, or its server was removed. */
+        R deletionDone(DeletionDone event);
 
-        /** A manager stands by. */
+        /** A standby registered. */
         R standbyRegistered(StandbyRegistered event);
 
-        /** A manager stands by no more. */
+        /** A standby was removed. */
         R standbyForgotten(StandbyForgotten event);
 
         /** A change of members of the manager group began, went on or ended. */
         R managersChanged(ManagersChanged event);
 
-        /** A shard goes on from one replica, with loss. */
+        /** A shard was recovered from one replica, with data loss. */
         R recovered(ShardRecovered event);
     }
 }

@@ -6,7 +6,7 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * A replica was deleted by its server, or its server is gone for good.
+ * A server deleted a replica, or the server was removed.
  *
  * @param shard of which shard
  * @param server at which server
@@ -31,6 +31,6 @@ public record DeletionDone(ShardId shard, ServerId server) implements ClusterEve
 
     @Override
     public <R> R match(Cases<R> cases) {
-        return cases.cleaningDone(this);
+        return cases.deletionDone(this);
     }
 }

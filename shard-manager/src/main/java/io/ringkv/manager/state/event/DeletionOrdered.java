@@ -5,21 +5,21 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * A replica is to be deleted.
+ * The deletion of a replica was ordered.
  *
- * @param cleaning which, and by what right
+ * @param deletion the replica, and the configuration that justifies its deletion
  */
-public record DeletionOrdered(PendingDeletion cleaning) implements ClusterEvent {
+public record DeletionOrdered(PendingDeletion deletion) implements ClusterEvent {
 
     /** May not be null. */
     public DeletionOrdered {
-        Objects.requireNonNull(cleaning, "cleaning");
+        Objects.requireNonNull(deletion, "cleaning");
     }
 
     @Override
     public ClusterState foldInto(ClusterState state) {
-        return state.withReservedEpoch(cleaning.shard(), cleaning.epoch())
-                .withOperations(state.operations().with(cleaning));
+        return state.withReservedEpoch(deletion.shard(), deletion.epoch())
+                .withOperations(state.operations().with(deletion));
     }
 
     @Override
@@ -29,6 +29,6 @@ public record DeletionOrdered(PendingDeletion cleaning) implements ClusterEvent 
 
     @Override
     public <R> R match(Cases<R> cases) {
-        return cases.cleaningOrdered(this);
+        return cases.deletionOrdered(this);
     }
 }

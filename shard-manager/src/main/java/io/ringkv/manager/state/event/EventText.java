@@ -12,12 +12,12 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.function.Function;
 
-/** Events in a few words, for logs and for people. */
+/** Renders events as short human-readable text, for logs and {@code ringkv ring history}. */
 public final class EventText implements ClusterEvent.Cases<String> {
 
     private final Function<ServerId, String> names;
 
-    /** Words that call servers by these names. */
+    /** A renderer that names servers with this function. */
     public EventText(Function<ServerId, String> names) {
         this.names = Objects.requireNonNull(names, "names");
     }
@@ -29,11 +29,11 @@ public final class EventText implements ClusterEvent.Cases<String> {
 
     @Override
     public String created(ClusterCreated event) {
-        return "cluster " + event.founding().cluster() + " created with "
-                + event.founding().managers().size() + " managers, "
-                + event.founding().settings().shards() + " shards for "
-                + event.founding().settings().expectedServers() + " servers, "
-                + event.founding().settings().replicationFactor() + " replicas each";
+        return "cluster " + event.bootstrapRecord().cluster() + " created with "
+                + event.bootstrapRecord().managers().size() + " managers, "
+                + event.bootstrapRecord().settings().shards() + " shards for "
+                + event.bootstrapRecord().settings().expectedServers() + " servers, "
+                + event.bootstrapRecord().settings().replicationFactor() + " replicas each";
     }
 
     @Override
@@ -55,12 +55,13 @@ public final class EventText implements ClusterEvent.Cases<String> {
 
     @Override
     public String settled(LeadersSettled event) {
-        return "first leaders settled of shards " + event.shards();
+        return "initial leaders settled for shards " + event.shards();
     }
 
     @Override
     public String drainSet(ServerDrainSet event) {
-        return "server " + names.apply(event.server()) + (event.on() ? " is to be emptied" : " is to be kept");
+        return "server " + names.apply(event.server())
+                + (event.on() ? " is being drained" : " is no longer being drained");
     }
 
     @Override
@@ -74,7 +75,7 @@ public final class EventText implements ClusterEvent.Cases<String> {
 
     @Override
     public String removed(ServerRemoved event) {
-        return "server " + names.apply(event.server()) + " removed for ever"
+        return "server " + names.apply(event.server()) + " removed permanently"
                 + (event.shards().isEmpty() ? "" : ", with its replicas of shards " + event.shards());
     }
 
@@ -114,7 +115,7 @@ public final class EventText implements ClusterEvent.Cases<String> {
     @Override
     public String replicasChanged(ReplicasChanged event) {
         return "shard " + event.shard() + " has voters "
-                + event.voters().stream().map(names).toList() + " by replica epoch " + event.replicaEpoch();
+                + event.voters().stream().map(names).toList() + " at replica epoch " + event.replicaEpoch();
     }
 
     @Override
@@ -123,32 +124,33 @@ public final class EventText implements ClusterEvent.Cases<String> {
     }
 
     @Override
-    public String cleaningOrdered(DeletionOrdered event) {
-        return "replica of shard " + event.cleaning().shard() + " at "
-                + names.apply(event.cleaning().server()) + " to be deleted by replica epoch "
-                + event.cleaning().epoch();
+    public String deletionOrdered(DeletionOrdered event) {
+        return "replica of shard " + event.deletion().shard() + " at "
+                + names.apply(event.deletion().server()) + " to be deleted at replica epoch "
+                + event.deletion().epoch();
     }
 
     @Override
-    public String cleaningDone(DeletionDone event) {
+    public String deletionDone(DeletionDone event) {
         return "replica of shard " + event.shard() + " at " + names.apply(event.server()) + " deleted";
     }
 
     @Override
     public String standbyRegistered(StandbyRegistered event) {
         ManagerRecord record = event.standby();
-        return "manager " + record.label() + " (" + record.id() + ") at " + record.clientAddress() + " stands by";
+        return "manager " + record.label() + " (" + record.id() + ") at " + record.clientAddress()
+                + " registered as a standby";
     }
 
     @Override
     public String standbyForgotten(StandbyForgotten event) {
-        return "manager " + event.manager() + " stands by no more";
+        return "manager " + event.manager() + " is no longer a standby";
     }
 
     @Override
     public String managersChanged(ManagersChanged event) {
         ManagerChange change = event.change();
-        String text = "change " + change.number() + " of managers, " + change.text() + ": "
+        String text = "change " + change.number() + " of the manager group, " + change.text() + ": "
                 + event.phase().name().toLowerCase(Locale.ROOT);
         return switch (event.phase()) {
             case BEGUN -> text + "; " + change.reason();
@@ -159,8 +161,8 @@ public final class EventText implements ClusterEvent.Cases<String> {
     @Override
     public String recovered(ShardRecovered event) {
         ManagedShard shard = event.shard();
-        return "shard " + shard.record().id() + " recovered with loss from " + names.apply(shard.firstLeader())
-                + " as incarnation " + shard.record().incarnation() + " by replica epoch "
+        return "shard " + shard.record().id() + " recovered with data loss from " + names.apply(shard.firstLeader())
+                + " as incarnation " + shard.record().incarnation() + " at replica epoch "
                 + shard.record().replicaEpoch() + ": " + event.loss();
     }
 }

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * First leaders are settled. Not published: it changes nothing for anybody but the manager.
+ * The initial leaders of shards were settled. Not published, because only the manager uses this.
  *
  * @param shards which
  */

@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server is worked on from now on, or no longer. Not published: clients go on as before.
+ * The maintenance of a server was set or ended. Not published, because clients are not affected.
  *
  * @param server which
  * @param maintenance the mark, null if it ended

@@ -6,7 +6,7 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * A change of members of the manager group began, was given up, or ended.
+ * A membership change of the manager group started, was aborted, or ended.
  *
  * @param change as it is now
  * @param phase what became of it

@@ -5,7 +5,7 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * An operation began, went on, or ended. Not published: who votes is a fact of its own.
+ * An operation started, advanced or ended. Not published: {@link ReplicasChanged} records changes of voters.
  *
  * @param operation as it is now
  */

@@ -3,7 +3,7 @@ package io.ringkv.manager.state.event;
 import io.ringkv.manager.state.ClusterState;
 
 /**
- * Operations wait from now on before their next change, or go on.
+ * Operations were paused or resumed.
  *
  * @param paused whether they wait
  */

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A shard has other voters.
+ * The voters of a shard changed.
  *
  * @param shard which
  * @param voters all of them

@@ -3,7 +3,7 @@ package io.ringkv.manager.state.event;
 import io.ringkv.manager.state.ClusterState;
 
 /**
- * Each shard is to have another number of replicas.
+ * The replication factor changed.
  *
  * @param from number before
  * @param to number from now on

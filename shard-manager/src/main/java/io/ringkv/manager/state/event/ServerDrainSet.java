@@ -5,10 +5,10 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * A server is to be emptied from now on, or to be kept.
+ * The draining of a server started or stopped.
  *
  * @param server which
- * @param on true to empty it
+ * @param on true if it started
  */
 public record ServerDrainSet(ServerId server, boolean on) implements ClusterEvent {
 

@@ -5,9 +5,9 @@ import io.ringkv.manager.state.RegisteredServer;
 import java.util.Objects;
 
 /**
- * A server is new, or told something new of itself.
+ * A server registered, or updated its registration.
  *
- * @param server as it is now in the books
+ * @param server as it is now in the replicated state
  * @param isPublished what others see of it is new or has changed
  */
 public record ServerRegistered(RegisteredServer server, boolean isPublished) implements ClusterEvent {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A server is no part of the cluster any more, for ever. What it was still to delete is not waited for.
+ * A server was removed permanently. Its pending deletions are dropped.
  *
  * @param server which
  * @param shards shards that still named it when it was removed by force

@@ -8,26 +8,26 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A shard whose majority was lost for good goes on from one replica, in a new incarnation.
+ * A shard that had permanently lost its majority was recovered from one replica, as a new incarnation.
  *
  * @param shard as it is from now on
- * @param cleanings replicas of the former incarnation, to be deleted wherever they turn up
+ * @param deletions replicas of the former incarnation, to be deleted wherever they turn up
  * @param loss what may be lost, in words
  */
-public record ShardRecovered(ManagedShard shard, List<PendingDeletion> cleanings, String loss) implements ClusterEvent {
+public record ShardRecovered(ManagedShard shard, List<PendingDeletion> deletions, String loss) implements ClusterEvent {
 
     /** Keeps a copy. */
     public ShardRecovered {
         Objects.requireNonNull(shard, "shard");
         Objects.requireNonNull(loss, "loss");
-        cleanings = List.copyOf(cleanings);
+        deletions = List.copyOf(deletions);
     }
 
     @Override
     public ClusterState foldInto(ClusterState state) {
         Operations operations = state.operations().without(shard.record().id(), shard.firstLeader());
-        for (PendingDeletion cleaning : cleanings) {
-            operations = operations.with(cleaning);
+        for (PendingDeletion deletion : deletions) {
+            operations = operations.with(deletion);
         }
         return state.withShards(List.of(shard)).withOperations(operations);
     }

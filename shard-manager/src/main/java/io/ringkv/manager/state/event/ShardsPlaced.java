@@ -5,7 +5,7 @@ import io.ringkv.manager.state.ManagedShard;
 import java.util.List;
 
 /**
- * First placement was made.
+ * The initial placement was made.
  *
  * @param shards all shards of the cluster, in the order of their numbers
  */

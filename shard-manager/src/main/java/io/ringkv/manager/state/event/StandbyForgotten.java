@@ -5,7 +5,7 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * A manager stands by no more, and is not to come back as the one it was.
+ * A standby was removed, and cannot return under the same id.
  *
  * @param manager who
  */

@@ -5,7 +5,7 @@ import io.ringkv.manager.state.ClusterState;
 import java.util.Objects;
 
 /**
- * A manager stands by, or says something new of itself. Another one at the same address stands by no more.
+ * A standby registered or updated its registration, replacing any other standby at the same address.
  *
  * @param standby who
  */

@@ -44,14 +44,16 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 
-/** The desk of a leading manager with four active servers, and the means to ask it and to let time pass. */
+/**
+ * The {@link AdminHandler} of a leading manager with four active servers, with helpers to query it and to advance time.
+ */
 abstract class AdminHandlerFixture {
     static final ManagerId SELF = new ManagerId(1);
     static final long TERM = 4;
     static final long TICK = 500;
 
     final MemoryLog log = new MemoryLog();
-    final AdminHandler desk = new AdminHandler(
+    final AdminHandler handler = new AdminHandler(
             log,
             (command, decidedInTerm, expectedRingEpoch) ->
                     log.propose(new LoggedCommand(1, 1, SELF, decidedInTerm, expectedRingEpoch, command)));
@@ -59,22 +61,22 @@ abstract class AdminHandlerFixture {
     long sequence;
 
     @SuppressWarnings("NullAway.Init") // set by lead()
-    ClusterController duties;
+    ClusterController controller;
 
     @BeforeEach
     void lead() {
         log.leadIn(TERM, SELF);
-        propose(new CreateCluster(Clusters.founding(4, 4, 3)), 0);
+        propose(new CreateCluster(Clusters.bootstrapRecord(4, 4, 3)), 0);
         for (int number = 1; number <= 4; number++) {
             propose(Clusters.register(number), 0);
             propose(new MarkServer(Clusters.server(number), ServerState.JOINING, ServerState.ACTIVE), TERM);
         }
-        propose(Clusters.place(Clusters.founding(4, 4, 3).settings()), TERM);
+        propose(Clusters.place(Clusters.bootstrapRecord(4, 4, 3).settings()), TERM);
         leadAgain();
     }
 
     void leadAgain() {
-        duties = new ClusterController(
+        controller = new ClusterController(
                 TERM,
                 settings,
                 log.state(),
@@ -106,7 +108,10 @@ abstract class AdminHandlerFixture {
     }
 
     Answer ask(Question.Builder question) {
-        return desk.ask(question.build(), duties).toCompletableFuture().join().get();
+        return handler.ask(question.build(), controller)
+                .toCompletableFuture()
+                .join()
+                .get();
     }
 
     static ChangeRequest.Builder drain(String server, boolean on) {
@@ -129,14 +134,15 @@ abstract class AdminHandlerFixture {
     }
 
     ChangeReply change(ChangeRequest.Builder request) {
-        ChangeReply reply =
-                desk.change(request.build(), duties).toCompletableFuture().join();
-        duties.stateChanged(log.state());
+        ChangeReply reply = handler.change(request.build(), controller)
+                .toCompletableFuture()
+                .join();
+        controller.stateChanged(log.state());
         return reply;
     }
 
     RingKvException assertRefused(ChangeRequest.Builder request, ErrorCode code) {
-        RingKvException failure = failure(desk.change(request.build(), duties));
+        RingKvException failure = failure(handler.change(request.build(), controller));
         assertThat(failure.code()).isEqualTo(code);
         return failure;
     }
@@ -153,7 +159,7 @@ abstract class AdminHandlerFixture {
         for (int i = 0; i < times; i++) {
             sequence++;
             for (int number : heard) {
-                HeartbeatCache.Reception unused = duties.heartbeat(
+                HeartbeatCache.Reception unused = controller.heartbeat(
                         Clusters.server(number),
                         HeartbeatRequest.newBuilder()
                                 .setServerId(number)
@@ -161,8 +167,8 @@ abstract class AdminHandlerFixture {
                                 .setSequence(sequence)
                                 .build());
             }
-            duties.tick(TICK);
-            duties.stateChanged(log.state());
+            controller.tick(TICK);
+            controller.stateChanged(log.state());
         }
     }
 
@@ -172,7 +178,8 @@ abstract class AdminHandlerFixture {
     }
 
     ServerStatus status(int number) {
-        ClusterStatus status = new StatusReport(log.state(), log.leadership(), SELF, log.silentMillis(), duties).make();
+        ClusterStatus status =
+                new StatusReport(log.state(), log.leadership(), SELF, log.silentMillis(), controller).make();
         return status.getServersList().stream()
                 .filter(server -> new ServerId(server.getServer().getServerId()).equals(Clusters.server(number)))
                 .findFirst()

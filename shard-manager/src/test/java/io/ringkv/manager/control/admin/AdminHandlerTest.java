@@ -46,7 +46,7 @@ class AdminHandlerTest extends AdminHandlerFixture {
 
     @Test
     void onlyTheLeaderOfTheRightClusterAnswers() {
-        assertThat(failure(desk.change(drain("s2", true).build(), null)))
+        assertThat(failure(handler.change(drain("s2", true).build(), null)))
                 .extracting(RingKvException::code)
                 .isEqualTo(ErrorCode.NOT_MANAGER_LEADER);
         assertRefused(
@@ -68,11 +68,12 @@ class AdminHandlerTest extends AdminHandlerFixture {
         assertThat(change(factor(4)).getNoticesList())
                 .singleElement()
                 .asString()
-                .startsWith("An even number gains nothing: 4 replicas survive the loss of 1, as 3 do");
+                .startsWith(
+                        "An even replication factor adds no fault tolerance: 4 replicas survive the loss of 1, as 3 do");
         assertThat(change(factor(1)).getNoticesList())
                 .singleElement()
                 .asString()
-                .contains("loss of its data");
+                .contains("losing its data");
         assertThat(change(factor(3)).getNoticesList()).isEmpty();
     }
 
@@ -119,7 +120,7 @@ class AdminHandlerTest extends AdminHandlerFixture {
         assertThat(reply.getNoticesList())
                 .singleElement()
                 .asString()
-                .startsWith("It is DOWN: what it holds is made anew");
+                .startsWith("The server is DOWN: its replicas are rebuilt");
         assertThat(stateOf(4)).isEqualTo(ServerState.DOWN);
     }
 
@@ -134,7 +135,7 @@ class AdminHandlerTest extends AdminHandlerFixture {
                                 RemoveServer.newBuilder().setServer("s4").setForce(true)),
                 ErrorCode.SAFETY_REFUSED);
 
-        assertThat(refusal).hasMessageContaining("no majority of healthy replicas that are complete");
+        assertThat(refusal).hasMessageContaining("no majority of healthy, caught-up replicas");
         assertThat(stateOf(4)).isEqualTo(ServerState.DOWN);
     }
 
@@ -146,7 +147,7 @@ class AdminHandlerTest extends AdminHandlerFixture {
         tick(25, 1);
         assertThat(stateOf(4)).isEqualTo(ServerState.ACTIVE);
         assertThat(status(4).getHeld()).isTrue();
-        assertThat(duties.notices()).anyMatch(notice -> notice.contains("ringkv server confirm-down"));
+        assertThat(controller.notices()).anyMatch(notice -> notice.contains("ringkv server confirm-down"));
 
         assertThat(change(confirm("s4")).getChanged()).isTrue();
         assertThat(stateOf(4)).isEqualTo(ServerState.DOWN);
@@ -166,7 +167,7 @@ class AdminHandlerTest extends AdminHandlerFixture {
                         "to see it listed",
                         Requester.OPERATOR)),
                 0);
-        duties.stateChanged(log.state());
+        controller.stateChanged(log.state());
 
         OperationStatus running = operations(0).getOperations(0);
         assertThat(running.getReason()).isEqualTo("to see it listed");

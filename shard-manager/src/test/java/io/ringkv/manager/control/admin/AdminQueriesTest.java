@@ -16,7 +16,7 @@ import io.ringkv.rpc.RingHistoryQuestion;
 import io.ringkv.rpc.SetReplicationFactor;
 import org.junit.jupiter.api.Test;
 
-/** What the desk answers without changing anything. */
+/** Tests the read-only queries of {@link AdminHandler}. */
 class AdminQueriesTest extends AdminHandlerFixture {
     @Test
     void tellsWhatHappenedAndHowTheRingWas() {
@@ -29,10 +29,10 @@ class AdminQueriesTest extends AdminHandlerFixture {
         assertThat(history.getRingEpoch()).isEqualTo(before + 1);
         assertThat(history.getEventsList())
                 .singleElement()
-                .satisfies(event -> assertThat(event.getText()).isEqualTo("server s2 is to be emptied"));
+                .satisfies(event -> assertThat(event.getText()).isEqualTo("server s2 is being drained"));
         assertThat(ringAt(before).getServers(1).getState().name()).endsWith("ACTIVE");
         assertThat(ringAt(before + 1).getServers(1).getState().name()).endsWith("DRAINING");
-        assertThatThrownBy(() -> ringAt(before + 2)).hasMessageContaining("is not kept: the oldest is 1");
+        assertThatThrownBy(() -> ringAt(before + 2)).hasMessageContaining("is not in the history: the oldest is 1");
     }
 
     @Test
@@ -75,11 +75,11 @@ class AdminQueriesTest extends AdminHandlerFixture {
         assertThat(explain(ExplainQuestion.newBuilder().setShard(1)))
                 .contains(
                         "placed by: first placement",
-                        "leader: nobody is known to lead",
-                        "survives: 0 of 3 replicas are well, which is no majority: it cannot serve.")
+                        "leader: no known leader",
+                        "survives: 0 of 3 replicas are healthy, which is not a majority: the shard cannot serve requests.")
                 .anyMatch(fact -> fact.startsWith("wrong: Shard 1 has a replica on s2"));
         assertThat(explain(ExplainQuestion.newBuilder().setServer("s2")))
-                .contains("draining: It is being emptied; 3 replicas are left.", "under way: nothing");
+                .contains("draining: The server is being drained; 3 replicas are left.", "under way: nothing");
         assertThatThrownBy(() -> explain(ExplainQuestion.newBuilder().setShard(99)))
                 .hasMessageContaining("There is no shard 99");
     }

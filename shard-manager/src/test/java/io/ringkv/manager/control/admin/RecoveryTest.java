@@ -39,7 +39,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** One shard on four servers, of which the last two are lost for good. */
+/** One shard on four servers, of which the last two are lost permanently. */
 class RecoveryTest {
     private static final ManagerId SELF = new ManagerId(1);
     private static final long TERM = 4;
@@ -49,7 +49,7 @@ class RecoveryTest {
     private long groups;
 
     @SuppressWarnings("NullAway.Init") // set before each test
-    private ClusterController duties;
+    private ClusterController controller;
 
     @BeforeEach
     void loseTwoOfFour() {
@@ -62,17 +62,17 @@ class RecoveryTest {
     }
 
     private void found(int servers, int factor) {
-        propose(new CreateCluster(Clusters.founding(servers, 1, factor)), 0);
+        propose(new CreateCluster(Clusters.bootstrapRecord(servers, 1, factor)), 0);
         for (int number = 1; number <= servers; number++) {
             propose(Clusters.register(number), 0);
             propose(new MarkServer(Clusters.server(number), ServerState.JOINING, ServerState.ACTIVE), TERM);
         }
-        propose(Clusters.place(Clusters.founding(servers, 1, factor).settings()), TERM);
+        propose(Clusters.place(Clusters.bootstrapRecord(servers, 1, factor).settings()), TERM);
     }
 
     /** Begins to lead, by what is written down. */
     private void lead() {
-        duties = new ClusterController(
+        controller = new ClusterController(
                 TERM,
                 ControlSettings.of(new LivenessLimits(500, 3_000, 10_000)),
                 log.state(),
@@ -82,17 +82,17 @@ class RecoveryTest {
                 () -> new GroupId(new UUID(1, ++groups)));
     }
 
-    /** The fear: the better half of what is left is being restarted, and is deleted when it is back. */
+    /** Guards against: the better half of what is left is being restarted, and is deleted when it is back. */
     @Test
     void waitsForASurvivorThatCannotBeAskedYet() {
         reports(1, "RUNNING", 10);
         assertThatThrownBy(() -> recovery().command(1, true, ""))
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("More may be left on s2");
+                .hasMessageContaining("More recent data may be left on s2");
         reports(2, "OPENING", 0);
         assertThatThrownBy(() -> recovery().command(1, true, ""))
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("to go on without it: ringkv recover apply 1 --from s1");
+                .hasMessageContaining("To continue without it: ringkv recover apply 1 --from s1");
 
         RecoverShard wanted = recovery().command(1, true, "s1");
         assertThat(wanted.survivor()).isEqualTo(Clusters.server(1));
@@ -102,14 +102,17 @@ class RecoveryTest {
         assertThat(best.survivor()).isEqualTo(Clusters.server(2));
     }
 
-    /** The fear: it has voted for what was acknowledged last, which nobody has written down yet, and is deleted. */
+    /**
+     * Guards against deleting a replica that acknowledged the latest writes as a voter before the manager recorded it
+     * as one.
+     */
     @Test
     void goesOnFromTheTargetOfAnAdditionIfItHasMore() {
         addOneAt5();
 
         assertThatThrownBy(() -> recovery().command(1, true, ""))
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("More may be left on s5");
+                .hasMessageContaining("More recent data may be left on s5");
         reports(5, "STARTING", 20);
         RecoverShard best = recovery().command(1, true, "");
 
@@ -117,7 +120,7 @@ class RecoveryTest {
         propose(best, TERM);
     }
 
-    /** The fear: it has nothing and says so, and the shard waits for it for ever. */
+    /** Guards against: it has nothing and says so, and the shard waits for it indefinitely. */
     @Test
     void doesNotWaitForAServerThatHasDeletedItsReplica() {
         addOneAt5();
@@ -126,9 +129,9 @@ class RecoveryTest {
         assertThat(recovery().command(1, true, "").survivor()).isNotEqualTo(Clusters.server(5));
     }
 
-    /** The fear: the chosen survivor has no room to go on, and nobody may choose another one. */
+    /** Guards against: the chosen survivor has no disk space to continue, and the operator cannot choose another. */
     @Test
-    void beginsAnewFromAnotherSurvivorWhileTheFirstIsNotDone() {
+    void restartsFromAnotherSurvivorWhileTheFirstIsNotDone() {
         reports(1, "RUNNING", 10);
         reports(2, "RUNNING", 9);
         GroupId former = group();
@@ -143,9 +146,12 @@ class RecoveryTest {
         assertThatThrownBy(() -> recovery().command(1, true, "")).isInstanceOf(RingKvException.class);
     }
 
-    /** The fear: a manager that has just taken over takes a shard that serves for one that is still being recovered. */
+    /**
+     * Guards against: a manager that has just taken over takes a shard that serves for one that is still being
+     * recovered.
+     */
     @Test
-    void doesNotBeginAnewWhileTheFirstSurvivorWasNotHeard() {
+    void doesNotRestartWhileTheFirstSurvivorIsUnresponsive() {
         reports(1, "RUNNING", 10);
         reports(2, "RUNNING", 9);
         GroupId former = group();
@@ -155,10 +161,12 @@ class RecoveryTest {
 
         assertThatThrownBy(() -> recovery().command(1, true, "s2"))
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("Most of its replicas are not known to be gone");
+                .hasMessageContaining("The shard is not known to have lost its majority");
     }
 
-    /** The fear: it has almost all, and nobody may go on from it, as others had taken its place who are lost now. */
+    /**
+     * Guards against: a replaced replica has almost all data, but cannot be chosen although its replacements are lost.
+     */
     @Test
     void goesOnFromAReplicaThatWasToBeDeleted() {
         propose(Clusters.register(5), 0);
@@ -179,23 +187,26 @@ class RecoveryTest {
         reports(2, "RUNNING", 10);
         assertThatThrownBy(() -> recovery().command(1, true, ""))
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("More may be left on s5");
+                .hasMessageContaining("More recent data may be left on s5");
         // It was told that the others go on without it, and rests.
         reports(5, "WAITING", 0);
         assertThatThrownBy(() -> recovery().command(1, true, ""))
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("More may be left on s5");
+                .hasMessageContaining("More recent data may be left on s5");
         reports(5, "RUNNING", 20);
 
         RecoverShard best = recovery().command(1, true, "");
 
         assertThat(best.survivor()).isEqualTo(Clusters.server(5));
         propose(best, TERM);
-        assertThat(log.state().operations().cleaning(new ShardId(1), Clusters.server(5)))
+        assertThat(log.state().operations().deletion(new ShardId(1), Clusters.server(5)))
                 .isNull();
     }
 
-    /** The fear: the change of voters that was under way needs the one that is lost, and the books still speak of a majority. */
+    /**
+     * Guards against: the running voter change needs the lost server, while the replicated state still shows a
+     * majority.
+     */
     @Test
     void recoversAShardWhoseNewVoterDiedBeforeItWasPublished() {
         log = new MemoryLog();
@@ -213,7 +224,7 @@ class RecoveryTest {
         assertThatThrownBy(() -> recovery().command(1, true, ""))
                 .as("it may lead on its own")
                 .isInstanceOf(RingKvException.class)
-                .hasMessageContaining("Most of its replicas are not known to be gone");
+                .hasMessageContaining("The shard is not known to have lost its majority");
         reports(only, withVoters(only, other).setLeaderReady(true));
         assertThatThrownBy(() -> recovery().command(1, true, "")).as("it leads").isInstanceOf(RingKvException.class);
 
@@ -224,7 +235,7 @@ class RecoveryTest {
         propose(best, TERM);
     }
 
-    /** An addition is under way that may have made it a voter. */
+    /** An addition is in progress that may have made it a voter. */
     private void addOneAt5() {
         propose(Clusters.register(5), 0);
         propose(new MarkServer(Clusters.server(5), ServerState.JOINING, ServerState.ACTIVE), TERM);
@@ -244,7 +255,7 @@ class RecoveryTest {
     }
 
     private Recovery recovery() {
-        return new Recovery(log.state(), duties);
+        return new Recovery(log.state(), controller);
     }
 
     private void reports(int number, String lifeCycle, long lastLogIndex) {
@@ -295,7 +306,7 @@ class RecoveryTest {
                 .setSequence(++sequence)
                 .addReplicas(report)
                 .build();
-        HeartbeatCache.Reception unused = duties.heartbeat(Clusters.server(number), heartbeat);
+        HeartbeatCache.Reception unused = controller.heartbeat(Clusters.server(number), heartbeat);
     }
 
     private void propose(ClusterCommand command, long decidedInTerm) {

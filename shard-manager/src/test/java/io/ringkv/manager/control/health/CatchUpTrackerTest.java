@@ -15,18 +15,18 @@ import org.junit.jupiter.api.Test;
 
 class CatchUpTrackerTest {
 
-    private static final long PATIENCE = 3_000;
+    private static final long GRACE_PERIOD = 3_000;
     private static final ServerId LEADER = Clusters.server(1);
     private static final ServerId FOLLOWER = Clusters.server(2);
 
     private final Ring.Arc arc = Ring.equalArcs(1).arcs().get(0);
     private final ManagedShard shard =
             Clusters.shard(arc.shard(), arc.range(), List.of(LEADER, FOLLOWER, Clusters.server(3)));
-    private final CatchUpTracker catchUp = new CatchUpTracker(PATIENCE);
+    private final CatchUpTracker catchUp = new CatchUpTracker(GRACE_PERIOD);
     private long nowMillis;
 
     @Test
-    void knowsOfNobodyBeforeTheLeaderHasReported() {
+    void countsNoReplicaBeforeTheLeaderHasReported() {
         follower(1, 100);
         assertThat(isDone(FOLLOWER)).isFalse();
 
@@ -69,14 +69,14 @@ class CatchUpTrackerTest {
     }
 
     @Test
-    void isPatientWithOneThatFallsBehindButNotForEver() {
+    void toleratesLagOnlyForTheGracePeriod() {
         follower(1, 100);
         leader(4, 100);
 
         leader(4, 1_000);
         follower(1, 100);
         assertThat(isDone(FOLLOWER)).isTrue();
-        pass(2 * PATIENCE);
+        pass(2 * GRACE_PERIOD);
         follower(1, 999);
         assertThat(isDone(FOLLOWER)).isFalse();
 
@@ -129,8 +129,9 @@ class CatchUpTrackerTest {
     }
 
     /**
-     * Against the truth: a log that grows, a follower that goes, comes back and applies at its own pace, reports in any order.
-     * Nobody counts without all that was committed when it came up; and once writes end, everybody does.
+     * Compares the tracker with a model: the log grows, a follower leaves, returns and applies at its own pace, and
+     * reports arrive in any order. No replica counts before it has everything that was committed when it came up, and
+     * once writes stop all replicas count.
      */
     @Test
     void neverCountsOneThatLacksWhatItMissed() {
@@ -143,7 +144,7 @@ class CatchUpTrackerTest {
 
         private final long seed;
         private final Random random;
-        private final CatchUpTracker judged = new CatchUpTracker(PATIENCE);
+        private final CatchUpTracker judged = new CatchUpTracker(GRACE_PERIOD);
         private long committed = 1;
         private long applied;
         private long bootId = 1;
@@ -190,10 +191,10 @@ class CatchUpTrackerTest {
             if (isUp) {
                 bootId++;
                 missed = committed;
-                // Its first report tells that it is back: before, nobody can know.
+                // The tracker cannot know that it is back before its first report.
                 reportFollower();
             } else {
-                // Whoever asks now hears that the server is silent.
+                // From now on the server counts as unresponsive.
                 missed = 0;
             }
         }

@@ -13,7 +13,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** What is feared: a healthy replica is given up because of what another one says, or a wrong one is believed. */
+/** Guards against: a healthy replica is discarded because of what another one says, or a wrong one is believed. */
 class DivergenceTest {
     private final List<Divergence.Statement> said = new ArrayList<>();
 
@@ -89,7 +89,7 @@ class DivergenceTest {
     }
 
     @Test
-    void sparesTheOneThatWasMendedInBetween() {
+    void sparesAReplicaThatWasRepairedInBetween() {
         says(1, at(1024, "a"), at(1500, "x"));
         says(2, at(1024, "wrong"), at(1500, "x"));
         says(3, at(1024, "a"), at(1600, "z"));

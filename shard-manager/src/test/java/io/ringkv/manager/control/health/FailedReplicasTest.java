@@ -15,19 +15,19 @@ import org.junit.jupiter.api.Test;
 
 class FailedReplicasTest {
     private static final long DOWN_MILLIS = 60_000;
-    private static final long PATIENCE_MILLIS = 150_000;
+    private static final long TIMEOUT_MILLIS = 150_000;
     private static final long VOTING_MILLIS = 600_000;
 
     private final ManagedShard shard = List.copyOf(new Clusters.Log()
-                    .placed(Clusters.founding(3, 1, 3))
+                    .placed(Clusters.bootstrapRecord(3, 1, 3))
                     .state()
                     .shards()
                     .values())
             .get(0);
     private final ServerId voter = shard.record().voters().get(0);
-    private final HeartbeatCache fleet = new HeartbeatCache();
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
     private boolean isHeard = true;
-    private final FailedReplicas failed = new FailedReplicas(fleet, server -> isHeard, DOWN_MILLIS);
+    private final FailedReplicas failed = new FailedReplicas(heartbeats, server -> isHeard, DOWN_MILLIS);
     private String lifeCycle = "WAITING";
     private long sequence;
 
@@ -35,33 +35,33 @@ class FailedReplicasTest {
     void countsOneThatHasFailedForLong() {
         report("no space left");
         assertThat(failedAt(0)).isFalse();
-        assertThat(failedAt(PATIENCE_MILLIS - 1)).isFalse();
-        assertThat(failedAt(PATIENCE_MILLIS)).isTrue();
+        assertThat(failedAt(TIMEOUT_MILLIS - 1)).isFalse();
+        assertThat(failedAt(TIMEOUT_MILLIS)).isTrue();
 
         report("");
-        assertThat(failedAt(PATIENCE_MILLIS + 1)).isFalse();
+        assertThat(failedAt(TIMEOUT_MILLIS + 1)).isFalse();
     }
 
     @Test
     void countsOneThatFailsAgainAndAgain() {
-        for (long at = 0; at < PATIENCE_MILLIS; at += 10_000) {
+        for (long at = 0; at < TIMEOUT_MILLIS; at += 10_000) {
             report("closed by itself");
             assertThat(failedAt(at)).isFalse();
             report("");
             assertThat(failedAt(at + 5_000)).isFalse();
         }
         report("closed by itself");
-        assertThat(failedAt(PATIENCE_MILLIS)).isTrue();
+        assertThat(failedAt(TIMEOUT_MILLIS)).isTrue();
 
         report("");
-        assertThat(failedAt(2 * PATIENCE_MILLIS)).isFalse();
+        assertThat(failedAt(2 * TIMEOUT_MILLIS)).isFalse();
         report("closed by itself");
-        assertThat(failedAt(2 * PATIENCE_MILLIS + 1)).as("it was well for long").isFalse();
+        assertThat(failedAt(2 * TIMEOUT_MILLIS + 1)).as("it was well for long").isFalse();
     }
 
     /** Its state has failed, but the shard can count on its vote and its log. */
     @Test
-    void isMorePatientWithOneThatVotes() {
+    void waitsLongerForAReplicaThatStillVotes() {
         lifeCycle = "RUNNING";
         report("an entry cannot be applied");
         assertThat(failedAt(0)).isFalse();
@@ -69,7 +69,10 @@ class FailedReplicasTest {
         assertThat(failedAt(VOTING_MILLIS)).isTrue();
     }
 
-    /** The fear: a firewall lets its heartbeats to the manager pass, and the shard has a replica less for ever. */
+    /**
+     * Guards against: a firewall lets its heartbeats to the manager pass, and the shard has a replica less
+     * indefinitely.
+     */
     @Test
     void countsOneThatGivesItsLeaderNoAnswer() {
         ServerId leader = shard.record().voters().get(1);
@@ -85,18 +88,18 @@ class FailedReplicasTest {
         assertThat(failedAt(VOTING_MILLIS + 2)).isFalse();
     }
 
-    /** A silent server is judged by its silence, and lost files are made anew by another rule. */
+    /** A silent server is judged by its silence, and lost files are rebuilt by another rule. */
     @Test
     void leavesOthersToTheirOwnRules() {
         report("no space left");
         assertThat(failedAt(0)).isFalse();
         isHeard = false;
-        assertThat(failedAt(PATIENCE_MILLIS)).isFalse();
+        assertThat(failedAt(TIMEOUT_MILLIS)).isFalse();
 
         isHeard = true;
         report("damaged", LedgerState.LEDGER_STATE_LOST);
-        assertThat(failedAt(3 * PATIENCE_MILLIS)).isFalse();
-        assertThat(failedAt(5 * PATIENCE_MILLIS)).isFalse();
+        assertThat(failedAt(3 * TIMEOUT_MILLIS)).isFalse();
+        assertThat(failedAt(5 * TIMEOUT_MILLIS)).isFalse();
     }
 
     private boolean failedAt(long nowMillis) {
@@ -104,7 +107,7 @@ class FailedReplicasTest {
         return failed.of(shard).contains(voter);
     }
 
-    /** Another server leads, which has not heard the voter for a time. */
+    /** Another server leads, which has had no answer from the voter for a time. */
     private void lead(ServerId leader, long silentMillis) {
         receive(
                 leader,
@@ -130,7 +133,7 @@ class FailedReplicasTest {
     }
 
     private void receive(ServerId server, ReplicaReport.Builder report) {
-        HeartbeatCache.Reception unused = fleet.receive(
+        HeartbeatCache.Reception unused = heartbeats.receive(
                 server,
                 HeartbeatRequest.newBuilder()
                         .setServerId(server.value())

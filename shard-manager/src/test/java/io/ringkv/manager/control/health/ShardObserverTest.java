@@ -17,18 +17,21 @@ class ShardObserverTest {
     private static final long COMMITTED = 100_000;
 
     private final ManagedShard shard = new Clusters.Log()
-            .placed(Clusters.founding(3, 1, 3))
+            .placed(Clusters.bootstrapRecord(3, 1, 3))
             .state()
             .shards()
             .values()
             .iterator()
             .next();
-    private final HeartbeatCache fleet = new HeartbeatCache();
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
     private final ServerId leader = shard.record().voters().get(0);
     private final ServerId follower = shard.record().voters().get(1);
     private long sequence;
 
-    /** The fear: Raft counts a snapshot as received before it is loaded, and the replica that it shall replace is deleted. */
+    /**
+     * Guards against: Raft counts a snapshot as received before it is loaded, and the replica that it shall replace is
+     * deleted.
+     */
     @Test
     void aReplicaWithoutStateLacksEverything() {
         reports(
@@ -50,14 +53,14 @@ class ShardObserverTest {
     }
 
     private long lacks() {
-        LeaderObservation seen =
-                Objects.requireNonNull(new ShardObserver(fleet, server -> true, (voter, of) -> true).leader(shard));
+        LeaderObservation seen = Objects.requireNonNull(
+                new ShardObserver(heartbeats, server -> true, (voter, of) -> true).leader(shard));
         return Objects.requireNonNull(seen.followers().get(follower)).behindEntries();
     }
 
     private void reports(ServerId server, ReplicaReport.Builder report) {
         sequence++;
-        HeartbeatCache.Reception unused = fleet.receive(
+        HeartbeatCache.Reception unused = heartbeats.receive(
                 server,
                 HeartbeatRequest.newBuilder()
                         .setBootId(1)

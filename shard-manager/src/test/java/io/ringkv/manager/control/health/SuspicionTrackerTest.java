@@ -19,15 +19,15 @@ class SuspicionTrackerTest extends FiveServers {
 
     @BeforeEach
     void lead() {
-        lead(Clusters.founding(SERVERS, 10, 3), true);
+        lead(Clusters.bootstrapRecord(SERVERS, 10, 3), true);
     }
 
     @Test
-    void nobodyIsAccusedWhileAllIsWell() {
+    void noServerIsReportedUnreachableInAHealthyCluster() {
         assertThat(suspicion(2).getAccusersCount()).isZero();
         assertThat(suspicion(2).getVouchersCount()).isPositive();
-        assertThat(suspicion(2).getVerdict()).isEqualTo("Server s2 is heard.");
-        assertThat(duties.notices()).isEmpty();
+        assertThat(suspicion(2).getVerdict()).isEqualTo("Server s2 is sending heartbeats.");
+        assertThat(controller.notices()).isEmpty();
     }
 
     @Test
@@ -38,9 +38,9 @@ class SuspicionTrackerTest extends FiveServers {
 
         assertThat(stateOf(2)).isEqualTo(ServerState.ACTIVE);
         assertThat(suspicion(2).getVerdict())
-                .startsWith("Server s2 does not reach the manager, and works: ")
-                .endsWith("It is not declared DOWN; mend the link between them.");
-        assertThat(duties.notices()).anyMatch(notice -> notice.contains("s2 does not reach the manager"));
+                .startsWith("Server s2 cannot reach the manager, but is running: ")
+                .endsWith("It is not declared DOWN; repair the link between the server and the manager.");
+        assertThat(controller.notices()).anyMatch(notice -> notice.contains("s2 cannot reach the manager"));
 
         dead.add(2);
         pass(60);
@@ -48,13 +48,13 @@ class SuspicionTrackerTest extends FiveServers {
     }
 
     @Test
-    void aServerThatNobodyHearsIsDeclaredDownInTime() {
+    void aServerWithoutHeartbeatsIsDeclaredDownInTime() {
         dead.add(2);
 
         pass(22);
 
         assertThat(stateOf(2)).isEqualTo(ServerState.DOWN);
-        assertThat(suspicion(2).getVerdict()).contains("is silent, and", "say so too.");
+        assertThat(suspicion(2).getVerdict()).contains("is not sending heartbeats, and", "cannot reach it either.");
     }
 
     @Test
@@ -70,8 +70,9 @@ class SuspicionTrackerTest extends FiveServers {
                 .extracting(Witness::getServer)
                 .isNotEmpty()
                 .doesNotContain("s2");
-        assertThat(suspicion(2).getVerdict()).contains("is heard, but does not answer");
-        assertThat(duties.notices()).anyMatch(notice -> notice.contains("s2 is heard, but does not answer"));
+        assertThat(suspicion(2).getVerdict()).contains("is sending heartbeats, but does not answer");
+        assertThat(controller.notices())
+                .anyMatch(notice -> notice.contains("s2 is sending heartbeats, but does not answer"));
     }
 
     @Test
@@ -86,7 +87,7 @@ class SuspicionTrackerTest extends FiveServers {
                 .doesNotContain("s1");
     }
 
-    // ---- The world around.
+    // ---- Fixture.
 
     @Override
     protected void report(int number, HeartbeatRequest.Builder heartbeat) {

@@ -29,7 +29,7 @@ class ConsistencyCheckerTest {
     private static final DigestAt WRONG = digest(2_048, "wrong");
 
     private final Clusters.Log log = new Clusters.Log();
-    private final HeartbeatCache fleet = new HeartbeatCache();
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
     private final Set<ServerId> away = new HashSet<>();
     private long sequence;
     private long leader;
@@ -38,25 +38,25 @@ class ConsistencyCheckerTest {
     private ManagedShard shard;
 
     @SuppressWarnings("NullAway.Init") // set by place()
-    private ConsistencyChecker desk;
+    private ConsistencyChecker handler;
 
     @BeforeEach
     void place() {
-        log.placed(Clusters.founding(3, 1, 3));
+        log.placed(Clusters.bootstrapRecord(3, 1, 3));
         shard = log.state().shards().values().iterator().next();
-        desk = new ConsistencyChecker(fleet, log.state(), (voter, of) -> !away.contains(voter));
+        handler = new ConsistencyChecker(heartbeats, log.state(), (voter, of) -> !away.contains(voter));
     }
 
     @Test
-    void tellsTheOneThatDiffersToGiveUpAndNobodyElse() {
+    void discardsOnlyTheReplicaThatDiffers() {
         says(1, RIGHT);
         says(2, WRONG);
-        assertThat(desk.instructionsFor(Clusters.server(2)))
+        assertThat(handler.instructionsFor(Clusters.server(2)))
                 .as("one against one")
                 .isEmpty();
         says(3, RIGHT);
 
-        List<Instruction> instructions = desk.instructionsFor(Clusters.server(2));
+        List<Instruction> instructions = handler.instructionsFor(Clusters.server(2));
 
         assertThat(instructions).singleElement().satisfies(instruction -> {
             assertThat(instruction.getGiveUp().getDiverged()).isEqualTo(WRONG);
@@ -64,9 +64,9 @@ class ConsistencyCheckerTest {
                     .isEqualTo(IdMessages.toBytes(shard.record().group()));
             assertThat(instruction.getReplicaEpoch()).isEqualTo(shard.reservedEpoch());
         });
-        assertThat(desk.instructionsFor(Clusters.server(1))).isEmpty();
-        assertThat(desk.instructionsFor(Clusters.server(3))).isEmpty();
-        assertThat(desk.notices()).singleElement().asString().contains("on s2 differs", "2048", "made anew");
+        assertThat(handler.instructionsFor(Clusters.server(1))).isEmpty();
+        assertThat(handler.instructionsFor(Clusters.server(3))).isEmpty();
+        assertThat(handler.notices()).singleElement().asString().contains("on s2 differs", "2048", "will be rebuilt");
     }
 
     @Test
@@ -76,9 +76,9 @@ class ConsistencyCheckerTest {
         says(3, digest(2_048, "another"));
 
         for (int server = 1; server <= 3; server++) {
-            assertThat(desk.instructionsFor(Clusters.server(server))).isEmpty();
+            assertThat(handler.instructionsFor(Clusters.server(server))).isEmpty();
         }
-        assertThat(desk.notices()).singleElement().asString().contains("no majority agrees");
+        assertThat(handler.notices()).singleElement().asString().contains("no majority agrees");
     }
 
     @Test
@@ -91,14 +91,14 @@ class ConsistencyCheckerTest {
                 .addParties(Disagreement.Party.newBuilder().addServers(1))
                 .addParties(Disagreement.Party.newBuilder().addServers(2))
                 .build();
-        assertThat(desk.disagreements()).containsExactly(told);
+        assertThat(handler.disagreements()).containsExactly(told);
 
         says(1, digest(3_072, "later"));
-        assertThat(desk.disagreements()).as("at no common entry any more").containsExactly(told);
+        assertThat(handler.disagreements()).as("at no common entry any more").containsExactly(told);
 
         says(2, digest(3_072, "later"));
-        assertThat(desk.disagreements()).isEmpty();
-        assertThat(desk.notices()).isEmpty();
+        assertThat(handler.disagreements()).isEmpty();
+        assertThat(handler.notices()).isEmpty();
     }
 
     @Test
@@ -108,26 +108,26 @@ class ConsistencyCheckerTest {
 
         reports(2, ReplicaReport.newBuilder().setLedgerState(LedgerState.LEDGER_STATE_LOST));
 
-        assertThat(desk.disagreements()).isEmpty();
+        assertThat(handler.disagreements()).isEmpty();
     }
 
-    /** The fear: a copy of a wrong replica makes the majority that decides against the right ones. */
+    /** Guards against: a copy of a wrong replica makes the majority that decides against the right ones. */
     @Test
-    void isContestedWhileNobodyKnowsOrAWrongOneLeads() {
+    void isContestedWhileUndecidedOrAWrongReplicaLeads() {
         leader = 2;
         says(1, RIGHT);
-        assertThat(desk.isContested(shard)).isFalse();
+        assertThat(handler.isContested(shard)).isFalse();
 
         says(2, WRONG);
-        assertThat(desk.isContested(shard)).as("one against one").isTrue();
+        assertThat(handler.isContested(shard)).as("one against one").isTrue();
 
         says(3, RIGHT);
-        assertThat(desk.isContested(shard)).as("led by the wrong one").isTrue();
+        assertThat(handler.isContested(shard)).as("led by the wrong one").isTrue();
 
         leader = 1;
         says(2, WRONG);
         says(1, RIGHT);
-        assertThat(desk.isContested(shard)).as("led by a right one").isFalse();
+        assertThat(handler.isContested(shard)).as("led by a right one").isFalse();
     }
 
     @Test
@@ -139,9 +139,9 @@ class ConsistencyCheckerTest {
 
         assertThat(log.apply(new DrainServer(Clusters.server(2), true)).refusal())
                 .isNull();
-        desk.update(log.state());
+        handler.update(log.state());
 
-        assertThat(desk.isContested(shard)).isFalse();
+        assertThat(handler.isContested(shard)).isFalse();
     }
 
     /** What a server said before it fell silent still shows who is right, but it has no vote now. */
@@ -152,10 +152,10 @@ class ConsistencyCheckerTest {
         says(2, WRONG);
         away.add(Clusters.server(3));
 
-        assertThat(desk.instructionsFor(Clusters.server(2))).isEmpty();
+        assertThat(handler.instructionsFor(Clusters.server(2))).isEmpty();
 
         away.clear();
-        assertThat(desk.instructionsFor(Clusters.server(2))).singleElement().matches(Instruction::hasGiveUp);
+        assertThat(handler.instructionsFor(Clusters.server(2))).singleElement().matches(Instruction::hasGiveUp);
     }
 
     @Test
@@ -166,7 +166,7 @@ class ConsistencyCheckerTest {
         says(2, WRONG);
         away.add(Clusters.server(3));
 
-        List<Instruction> instructions = desk.instructionsFor(Clusters.server(2));
+        List<Instruction> instructions = handler.instructionsFor(Clusters.server(2));
 
         assertThat(instructions).singleElement().matches(Instruction::hasTransferLeader);
         assertThat(instructions.get(0).getTransferLeader().getTarget()).isEqualTo(1);
@@ -180,8 +180,8 @@ class ConsistencyCheckerTest {
 
         says(2, RIGHT);
 
-        assertThat(desk.notices()).isEmpty();
-        assertThat(desk.instructionsFor(Clusters.server(2))).isEmpty();
+        assertThat(handler.notices()).isEmpty();
+        assertThat(handler.instructionsFor(Clusters.server(2))).isEmpty();
     }
 
     @Test
@@ -192,10 +192,10 @@ class ConsistencyCheckerTest {
         log.apply(Clusters.start(
                 OperationKind.TRANSFER_LEADER, shard.record().id().value(), 0, 3));
         assertThat(log.state().operations().of(shard.record().id())).isNotNull();
-        desk.update(log.state());
+        handler.update(log.state());
 
-        assertThat(desk.instructionsFor(Clusters.server(2))).isEmpty();
-        assertThat(desk.notices()).hasSize(1);
+        assertThat(handler.instructionsFor(Clusters.server(2))).isEmpty();
+        assertThat(handler.notices()).hasSize(1);
     }
 
     private void says(int server, DigestAt mark) {
@@ -204,7 +204,7 @@ class ConsistencyCheckerTest {
 
     private void reports(int server, ReplicaReport.Builder report) {
         sequence++;
-        fleet.receive(
+        heartbeats.receive(
                 Clusters.server(server),
                 HeartbeatRequest.newBuilder()
                         .setBootId(1)
@@ -212,7 +212,7 @@ class ConsistencyCheckerTest {
                         .addReplicas(report.setShard(shard.record().id().value())
                                 .setGroupId(IdMessages.toBytes(shard.record().group())))
                         .build());
-        desk.reported(shard);
+        handler.reported(shard);
     }
 
     private static DigestAt digest(long index, String digest) {

@@ -48,8 +48,8 @@ class PlacementSchedulerTest {
 
     private record Proposed(ClusterCommand command, CompletableFuture<Applied> outcome) {}
 
-    private Clusters.Log log = new Clusters.Log().placed(Clusters.founding(SERVERS, 12, 2));
-    private final HeartbeatCache fleet = new HeartbeatCache();
+    private Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(SERVERS, 12, 2));
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
     private final LivenessDetector detector = new LivenessDetector(SETTINGS.liveness());
     private final List<Proposed> proposed = new ArrayList<>();
     private long nowMillis;
@@ -64,104 +64,109 @@ class PlacementSchedulerTest {
     void whatIsAboutToStartCountsAgainstTheLimits() {
         log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
         log.apply(new SetReplicationFactor(SERVERS));
-        PlacementScheduler desk = desk();
+        PlacementScheduler handler = handler();
         int most = SERVERS * OperationLimits.USUAL.changesPerServer();
 
-        look(desk);
+        look(handler);
         assertThat(proposed).hasSize(most);
         for (int known = 0; known < most; known++) {
             Proposed next = proposed.get(known);
             next.outcome.complete(log.apply(next.command));
-            desk.update(log.state(), nowMillis);
-            look(desk);
+            handler.update(log.state(), nowMillis);
+            look(handler);
             assertThat(proposed).as("%d known", known + 1).hasSize(most);
         }
         assertThat(log.state().operations().running()).hasSize(most);
     }
 
-    /** The fear: a shard that lost its files on several servers can have no repair begun, and nothing is evened out meanwhile. */
+    /**
+     * Guards against: a shard that lost its files on several servers can have no repair begun, and nothing is
+     * rebalanced meanwhile.
+     */
     @Test
-    void evensOutAlthoughAShardWithoutLeaderCannotBeMended() {
-        log = new Clusters.Log().placed(Clusters.founding(4, 12, 3));
+    void rebalancesAlthoughAShardWithoutLeaderCannotBeRepaired() {
+        log = new Clusters.Log().placed(Clusters.bootstrapRecord(4, 12, 3));
         log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
         log.apply(Clusters.register(5));
         log.apply(new MarkServer(Clusters.server(5), ServerState.JOINING, ServerState.ACTIVE));
         ill = new ShardId(1);
-        PlacementScheduler desk = desk();
+        PlacementScheduler handler = handler();
 
         for (int i = 0; i < 5; i++) {
-            look(desk);
+            look(handler);
         }
         assertThat(proposed).as("it may have one any moment").isEmpty();
 
         for (int i = 0; i < 5; i++) {
-            look(desk);
+            look(handler);
         }
         assertThat(proposed).isNotEmpty();
     }
 
-    /** The fear: the dead one of three is replaced by a copy of the wrong one of the other two, which wins by it. */
+    /**
+     * Guards against: the dead one of three is replaced by a copy of the wrong one of the other two, which wins by it.
+     */
     @Test
     void leavesAShardAloneWhoseReplicasDiffer() {
-        log = new Clusters.Log().placed(Clusters.founding(4, 1, 3));
+        log = new Clusters.Log().placed(Clusters.bootstrapRecord(4, 1, 3));
         ShardId shard = new ShardId(1);
         log.apply(new SettleLeaders(List.of(shard)));
         apply(new MarkServer(record(shard).voters().get(2), ServerState.ACTIVE, ServerState.DOWN));
         isContested = true;
-        PlacementScheduler desk = desk();
+        PlacementScheduler handler = handler();
 
-        look(desk);
-        look(desk);
+        look(handler);
+        look(handler);
         assertThat(proposed).isEmpty();
 
         isContested = false;
-        look(desk);
+        look(handler);
         assertThat(proposed).hasSize(1);
     }
 
-    /** The fear: an operator cancels a move, a server dies, and the shard has a replica less for five minutes. */
+    /** Guards against: an operator cancels a move, a server dies, and the shard has a replica less for five minutes. */
     @Test
     void repairsAShardWhoseMoveWasCancelled() {
-        log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+        log = new Clusters.Log().placed(Clusters.bootstrapRecord(5, 1, 3));
         ShardId shard = new ShardId(1);
         apply(new SettleLeaders(List.of(shard)));
-        PlacementScheduler desk = desk();
+        PlacementScheduler handler = handler();
         apply(new DrainServer(Clusters.server(3), true));
         apply(Clusters.start(OperationKind.MOVE_REPLICA, 1, 3, 5));
         apply(new CancelOperation(1));
-        desk.update(log.state(), nowMillis);
-        look(desk);
-        look(desk);
+        handler.update(log.state(), nowMillis);
+        look(handler);
+        look(handler);
         assertThat(proposed).as("the move does not begin again").isEmpty();
 
         apply(new MarkServer(Clusters.server(4), ServerState.ACTIVE, ServerState.DOWN));
-        desk.update(log.state(), nowMillis);
-        look(desk);
+        handler.update(log.state(), nowMillis);
+        look(handler);
 
         assertThat(proposed).hasSize(1);
     }
 
-    /** The fear: once it is a voter again, what it has of the former incarnation stays there for ever. */
+    /** Guards against: once it is a voter again, what it has of the former incarnation stays there indefinitely. */
     @Test
     void givesNoReplicaToAServerThatStillHasOneOfTheFormerIncarnation() {
-        log = new Clusters.Log().placed(Clusters.founding(2, 1, 2));
+        log = new Clusters.Log().placed(Clusters.bootstrapRecord(2, 1, 2));
         ShardId shard = new ShardId(1);
         ShardRecord lost = record(shard);
         ServerId other = lost.voters().get(1);
         apply(new RecoverShard(shard, lost.voters().get(0), lost.group(), new GroupId(new UUID(7, 7)), ""));
         apply(new SettleLeaders(List.of(shard)));
         PendingDeletion ordered =
-                Objects.requireNonNull(log.state().operations().cleaning(shard, other));
+                Objects.requireNonNull(log.state().operations().deletion(shard, other));
         apply(new ConfirmDeletion(shard, other, ordered.epoch()));
-        PlacementScheduler desk = desk();
+        PlacementScheduler handler = handler();
         reportsFormer(other, lost.group(), LedgerState.LEDGER_STATE_MEMBER, 2);
 
-        look(desk);
-        look(desk);
+        look(handler);
+        look(handler);
         assertThat(proposed).isEmpty();
 
         reportsFormer(other, lost.group(), LedgerState.LEDGER_STATE_REMOVED, 3);
-        look(desk);
+        look(handler);
         assertThat(proposed).hasSize(1);
     }
 
@@ -174,7 +179,7 @@ class PlacementSchedulerTest {
     }
 
     private void reportsFormer(ServerId server, GroupId former, LedgerState ledger, long sequence) {
-        HeartbeatCache.Reception unused = fleet.receive(
+        HeartbeatCache.Reception unused = heartbeats.receive(
                 server,
                 heartbeat(server).toBuilder()
                         .setSequence(sequence)
@@ -191,11 +196,11 @@ class PlacementSchedulerTest {
                 : new ReplicaFaults(Set.of(), Set.of(), isContested);
     }
 
-    private PlacementScheduler desk() {
+    private PlacementScheduler handler() {
         List<ServerId> servers = List.copyOf(log.state().servers().keySet());
         detector.lead(servers, List.of());
         for (ServerId server : servers) {
-            HeartbeatCache.Reception unused = fleet.receive(server, heartbeat(server));
+            HeartbeatCache.Reception unused = heartbeats.receive(server, heartbeat(server));
             detector.heard(server);
         }
         InFlightProposals proposals = new InFlightProposals(
@@ -208,8 +213,8 @@ class PlacementSchedulerTest {
                 Runnable::run,
                 news -> {});
         return new PlacementScheduler(
-                fleet,
-                new ShardObserver(fleet, detector::isHeard, (voter, of) -> true),
+                heartbeats,
+                new ShardObserver(heartbeats, detector::isHeard, (voter, of) -> true),
                 detector,
                 SETTINGS,
                 log.state(),
@@ -217,9 +222,9 @@ class PlacementSchedulerTest {
                 this::faultsOf);
     }
 
-    private void look(PlacementScheduler desk) {
+    private void look(PlacementScheduler handler) {
         nowMillis += 10_000;
-        desk.tick(nowMillis);
+        handler.tick(nowMillis);
     }
 
     private HeartbeatRequest heartbeat(ServerId server) {

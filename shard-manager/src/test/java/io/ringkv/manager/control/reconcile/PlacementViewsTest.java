@@ -19,10 +19,10 @@ import org.junit.jupiter.api.Test;
 
 class PlacementViewsTest {
 
-    private final Clusters.Log log = new Clusters.Log().placed(Clusters.founding(3, 1, 3));
+    private final Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(3, 1, 3));
     private final ManagedShard shard =
             Objects.requireNonNull(log.state().shards().get(new ShardId(1)));
-    private final HeartbeatCache fleet = new HeartbeatCache();
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
 
     /** If its size counted as nothing, every election would look like room for more data. */
     @Test
@@ -48,7 +48,7 @@ class PlacementViewsTest {
     }
 
     private void report(ServerId server, boolean leads, long bytes) {
-        HeartbeatCache.Reception unused = fleet.receive(
+        HeartbeatCache.Reception unused = heartbeats.receive(
                 server,
                 HeartbeatRequest.newBuilder()
                         .setServerId(server.value())
@@ -64,7 +64,7 @@ class PlacementViewsTest {
     private ShardView view() {
         LivenessDetector detector = new LivenessDetector(new LivenessLimits(500, 3_000, 10_000));
         return PlacementViews.of(
-                        log.state(), fleet, detector, all -> ReplicaFaults.NONE, avoided -> false, held -> false)
+                        log.state(), heartbeats, detector, all -> ReplicaFaults.NONE, avoided -> false, held -> false)
                 .shards()
                 .get(0);
     }

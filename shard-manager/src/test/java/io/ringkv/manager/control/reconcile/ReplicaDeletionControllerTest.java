@@ -34,14 +34,17 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class ReplicaDeletionControllerTest {
     private final Clusters.Log log = new Clusters.Log();
-    private final HeartbeatCache fleet = new HeartbeatCache();
+    private final HeartbeatCache heartbeats = new HeartbeatCache();
     private long sequence;
     private boolean isHeard = true;
 
-    /** The fear: others have taken its place and are lost now; it comes back with all the data, and is told to delete it. */
+    /**
+     * Guards against: others have taken its place and are lost now; it comes back with all the data, and is told to
+     * delete it.
+     */
     @Test
     void deletesNothingWhileTheShardHasNoLeader() {
-        log.placed(Clusters.founding(4, 1, 3));
+        log.placed(Clusters.bootstrapRecord(4, 1, 3));
         ManagedShard shard = log.state().shards().values().iterator().next();
         ServerId stranger = log.state().servers().keySet().stream()
                 .filter(server -> !shard.record().voters().contains(server))
@@ -49,29 +52,29 @@ class ReplicaDeletionControllerTest {
                 .orElseThrow();
         VoterConfiguration voters = new VoterConfiguration(shard.record().voters(), 1, 30);
         apply(new OrderDeletion(shard.record().id(), stranger, voters, 1, false));
-        PendingDeletion ordered = log.state().operations().cleanings().get(0);
-        ReplicaDeletionController desk = new ReplicaDeletionController(
-                fleet,
-                new ShardObserver(fleet, server -> isHeard, (voter, of) -> true),
+        PendingDeletion ordered = log.state().operations().deletions().get(0);
+        ReplicaDeletionController handler = new ReplicaDeletionController(
+                heartbeats,
+                new ShardObserver(heartbeats, server -> isHeard, (voter, of) -> true),
                 log.state(),
                 (subject, command) -> {});
 
-        assertThat(desk.instructionsFor(ordered.server(), 9)).isEmpty();
+        assertThat(handler.instructionsFor(ordered.server(), 9)).isEmpty();
 
         leads(shard);
-        assertThat(desk.instructionsFor(ordered.server(), 9)).singleElement().matches(Instruction::hasClean);
+        assertThat(handler.instructionsFor(ordered.server(), 9)).singleElement().matches(Instruction::hasClean);
 
         isHeard = false;
-        assertThat(desk.instructionsFor(ordered.server(), 9)).isEmpty();
+        assertThat(handler.instructionsFor(ordered.server(), 9)).isEmpty();
     }
 
     /**
-     * The fear: a server is back after a minute, its replica as good as those of the others, and is told to delete it while the one that
-     * takes its place is still being copied.
+     * Guards against: a server is back after a minute, its replica as good as those of the others, and is told to
+     * delete it while the one that takes its place is still being copied.
      */
     @Test
     void deletesNothingWhileAnotherReplicaIsBeingMade() {
-        log.placed(Clusters.founding(5, 1, 3));
+        log.placed(Clusters.bootstrapRecord(5, 1, 3));
         ManagedShard shard = log.state().shards().values().iterator().next();
         List<ServerId> strangers = log.state().servers().keySet().stream()
                 .filter(server -> !shard.record().voters().contains(server))
@@ -81,46 +84,46 @@ class ReplicaDeletionControllerTest {
         apply(new SetReplicationFactor(4));
         apply(Clusters.start(
                 OperationKind.ADD_REPLICA, 1, 0, (int) strangers.get(1).value()));
-        ReplicaDeletionController desk = new ReplicaDeletionController(
-                fleet,
-                new ShardObserver(fleet, server -> true, (voter, of) -> true),
+        ReplicaDeletionController handler = new ReplicaDeletionController(
+                heartbeats,
+                new ShardObserver(heartbeats, server -> true, (voter, of) -> true),
                 log.state(),
                 (subject, command) -> {});
         leads(shard);
 
-        assertThat(desk.instructionsFor(strangers.get(0), 9)).isEmpty();
+        assertThat(handler.instructionsFor(strangers.get(0), 9)).isEmpty();
 
         Operation running =
                 log.state().operations().running().values().iterator().next();
         apply(new UndoOperation(running.number(), running.changes(), UndoGoal.RETRY, "slow", 0));
-        desk.update(log.state());
-        assertThat(desk.instructionsFor(strangers.get(0), 9))
+        handler.update(log.state());
+        assertThat(handler.instructionsFor(strangers.get(0), 9))
                 .as("it is tried again")
                 .isEmpty();
     }
 
-    /** The fear: a recovery began anew from another survivor, and the first one keeps its replica for ever. */
+    /** Guards against: a recovery restarted from another survivor, and the first one keeps its replica indefinitely. */
     @ParameterizedTest
     @EnumSource(names = {"LEDGER_STATE_MEMBER", "LEDGER_STATE_LOST"})
     void hasWhatIsLeftOfAFormerIncarnationDeleted(LedgerState left) {
-        log.placed(Clusters.founding(4, 1, 3));
+        log.placed(Clusters.bootstrapRecord(4, 1, 3));
         ManagedShard first = log.state().shards().values().iterator().next();
         ServerId survivor = first.record().voters().get(0);
         ServerId holder = first.record().voters().get(1);
         GroupId former = first.record().group();
         apply(new RecoverShard(first.record().id(), survivor, former, new GroupId(new UUID(7, 7)), ""));
         PendingDeletion ordered = Objects.requireNonNull(
-                log.state().operations().cleaning(first.record().id(), holder));
+                log.state().operations().deletion(first.record().id(), holder));
         apply(new ConfirmDeletion(first.record().id(), holder, ordered.epoch()));
         List<ClusterCommand> proposed = new ArrayList<>();
-        ReplicaDeletionController desk = new ReplicaDeletionController(
-                fleet,
-                new ShardObserver(fleet, server -> true, (voter, of) -> true),
+        ReplicaDeletionController handler = new ReplicaDeletionController(
+                heartbeats,
+                new ShardObserver(heartbeats, server -> true, (voter, of) -> true),
                 log.state(),
                 (subject, command) -> proposed.add(command));
         leads(log.state().shards().values().iterator().next());
 
-        desk.reported(
+        handler.reported(
                 holder,
                 HeartbeatRequest.newBuilder()
                         .addReplicas(ReplicaReport.newBuilder()
@@ -132,7 +135,7 @@ class ReplicaDeletionControllerTest {
 
         assertThat(proposed).hasSize(1);
         apply(proposed.get(0));
-        assertThat(log.state().operations().cleaning(first.record().id(), holder))
+        assertThat(log.state().operations().deletion(first.record().id(), holder))
                 .isNotNull()
                 .extracting(PendingDeletion::group)
                 .isEqualTo(former);
@@ -152,7 +155,7 @@ class ReplicaDeletionControllerTest {
                 .setConfigurationCommitted(true)
                 .setTerm(1);
         shard.record().voters().forEach(voter -> report.addVoters(voter.value()));
-        HeartbeatCache.Reception unused = fleet.receive(
+        HeartbeatCache.Reception unused = heartbeats.receive(
                 leader,
                 HeartbeatRequest.newBuilder()
                         .setServerId(leader.value())

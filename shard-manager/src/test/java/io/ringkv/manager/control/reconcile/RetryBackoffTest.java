@@ -43,7 +43,7 @@ final class RetryBackoffTest {
     }
 
     @Test
-    void whatSomebodyCancelledIsLeftAloneMuchLonger() {
+    void backsOffMuchLongerAfterACancellation() {
         holds.ended(operation(OperationKind.TRANSFER_LEADER, OperationStatus.CANCELLED), 0);
 
         holds.tick(10 * RETRY_AFTER - 1);
@@ -53,7 +53,7 @@ final class RetryBackoffTest {
     }
 
     @Test
-    void aRepairThatSomebodyCancelledDoesNotBeginAgainAtOnce() {
+    void aCancelledRepairDoesNotRestartAtOnce() {
         holds.ended(operation(OperationKind.ADD_REPLICA, OperationStatus.CANCELLED), 0);
 
         holds.releaseIf(shard -> true);
@@ -70,7 +70,10 @@ final class RetryBackoffTest {
         assertThat(holds.isHeld(SHARD, OperationKind.TRANSFER_LEADER, 2)).isFalse();
     }
 
-    /** A recovery ends what is under way; after it the shard has one replica, and each moment without another is a risk. */
+    /**
+     * A recovery ends what is in progress; after it the shard has one replica, and each moment without another is a
+     * risk.
+     */
     @Test
     void whatARecoveryEndedHoldsBackNothing() {
         holds.ended(operation(OperationKind.MOVE_REPLICA, OperationStatus.CANCELLED, null), 0);
@@ -78,7 +81,7 @@ final class RetryBackoffTest {
         assertThat(holds.isHeld(SHARD, 1)).isFalse();
     }
 
-    /** It looks well and has the fewest replicas, so it would be chosen for ever. */
+    /** It looks well and has the fewest replicas, so it would be chosen indefinitely. */
     @Test
     void aServerToWhichCopiesFailAgainAndAgainIsAvoidedForLongerEachTime() {
         ServerId target = new ServerId(2);
@@ -99,7 +102,10 @@ final class RetryBackoffTest {
         assertThat(holds.isAvoided(target, RETRY_AFTER + 1)).isFalse();
     }
 
-    /** The fear: a voter that lags keeps moves from beginning, and the only server that could take a replica is avoided for it. */
+    /**
+     * Guards against: a voter that lags keeps moves from beginning, and the only server that could take a replica is
+     * avoided for it.
+     */
     @Test
     void aServerIsNotBlamedForWhatNeverCameToIt() {
         holds.ended(operation(OperationKind.MOVE_REPLICA, OperationStatus.FAILED, null, Operation.MAX_ATTEMPTS), 0);

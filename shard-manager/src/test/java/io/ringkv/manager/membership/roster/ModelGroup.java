@@ -142,7 +142,7 @@ final class ModelGroup {
     }
 
     @Nullable
-    GroupObservation sighting() {
+    GroupObservation observation() {
         if (leader == null) {
             return null;
         }

@@ -52,7 +52,7 @@ class RosterDriverTest {
     }
 
     @Test
-    void neverChangesVotersThatAreOthersThanInTheBooks() {
+    void neverChangesVotersThatDifferFromTheRoster() {
         assertThat(driver.next(ADDING, seen(1, 2), PREPARED)).isInstanceOf(RosterAction.Wait.class);
         assertThat(driver.next(REMOVING_2, seen(1, 2, 3, 5), FRESH)).isInstanceOf(RosterAction.Wait.class);
     }
@@ -71,7 +71,7 @@ class RosterDriverTest {
 
     /** Its disk may hang: it answers, and nothing that needs it would ever be committed, not even the end of the change. */
     @Test
-    void removesNobodyWhileOneThatIsNeededLacksAnEntry() {
+    void removesNoMemberWhileANeededOneLacksAnEntry() {
         GroupObservation seen = seen(1, 2, 3);
         GroupObservation behind = new GroupObservation(
                 true,
@@ -132,7 +132,7 @@ class RosterDriverTest {
                 .isEqualTo(new RosterAction.Tell(ChangePhase.DONE, "late"));
     }
 
-    /** The fear: a standby whose port is blocked costs the group its leader again and again. */
+    /** Guards against: a standby whose port is blocked costs the group its leader repeatedly. */
     @Test
     void leavesItToRaftToGiveUpOneThatDoesNotAnswer() {
         ManagerRoster undoing =

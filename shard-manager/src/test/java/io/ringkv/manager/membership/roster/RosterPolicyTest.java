@@ -7,7 +7,7 @@ import static io.ringkv.manager.membership.roster.Rosters.withSilent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ManagerId;
-import io.ringkv.manager.membership.roster.RosterPolicy.Wish;
+import io.ringkv.manager.membership.roster.RosterPolicy.ProposedChange;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,12 +27,12 @@ class RosterPolicyTest {
 
     @Test
     void removesTheDeadFirstAndThenTakesInTheStandby() {
-        Wish first = next(Rosters.m123(4, 5), withSilent(seen(1, 2, 3), 2), silent(2), standby -> true);
+        ProposedChange first = next(Rosters.m123(4, 5), withSilent(seen(1, 2, 3), 2), silent(2), standby -> true);
         assertThat(first.addition()).isFalse();
         assertThat(first.manager().id()).isEqualTo(id(2));
 
         ManagerRoster without = new ManagerRoster(records(1, 3), records(4, 5), 3, 1, null, List.of());
-        Wish second = next(without, seen(1, 3), silent(), standby -> true);
+        ProposedChange second = next(without, seen(1, 3), silent(), standby -> true);
         assertThat(second.addition()).isTrue();
         assertThat(second.manager().id()).isEqualTo(id(4));
     }
@@ -48,7 +48,7 @@ class RosterPolicyTest {
     }
 
     @Test
-    void keepsTheDeadInTheBooksWhereTheirRemovalGainsNothing() {
+    void keepsFailedMembersWhereTheirRemovalGainsNothing() {
         assertThat(policy.next(Rosters.m123(), withSilent(seen(1, 2, 3), 2), silent(2), standby -> true))
                 .isNull();
         assertThat(policy.next(Rosters.m123(4), withSilent(seen(1, 2, 3), 2), silent(2), standby -> false))
@@ -59,15 +59,15 @@ class RosterPolicyTest {
     @Test
     void shrinksAGroupOfFiveThatHasLostTwo() {
         ManagerRoster five = Rosters.of(records(1, 2, 3, 4, 5), List.of(), null);
-        Wish wish = next(five, withSilent(seen(1, 2, 3, 4, 5), 4, 5), silent(4, 5), standby -> true);
+        ProposedChange proposed = next(five, withSilent(seen(1, 2, 3, 4, 5), 4, 5), silent(4, 5), standby -> true);
 
-        assertThat(wish.addition()).isFalse();
+        assertThat(proposed.addition()).isFalse();
         assertThat(policy.next(five, withSilent(seen(1, 2, 3, 4, 5), 5), silent(5), standby -> true))
                 .isNull();
     }
 
     @Test
-    void removesNobodyWithoutAMajorityOfThoseThatStay() {
+    void removesNoMemberWithoutAMajorityOfTheRemainingOnes() {
         assertThat(policy.next(Rosters.m123(4), withSilent(seen(1, 2, 3), 2, 3), silent(2), standby -> true))
                 .isNull();
     }
@@ -94,7 +94,7 @@ class RosterPolicyTest {
         assertThat(watch.silentMillis(id(2))).isZero();
     }
 
-    private Wish next(
+    private ProposedChange next(
             ManagerRoster roster, GroupObservation seen, MissedHeartbeatTracker silence, Predicate<ManagerId> isReady) {
         return Objects.requireNonNull(policy.next(roster, seen, silence, isReady), "a change is called for");
     }

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Invariant: while no change is in the books, the voters are the members in the books; while one is, they differ by the one
- * it is about. Feared: a request that Raft carries out after its change was given up. So requests are delayed at will here,
- * answers are lost, leaders fall and managers die at every moment.
+ * Checks that the voters equal the roster's members while no change is running, and otherwise differ only by the
+ * manager being changed. The hazard is a request that Raft carries out after its change was aborted, so the simulation
+ * delays requests arbitrarily, loses replies, deposes leaders and kills managers at any moment.
  */
 class RosterSimulationTest {
 
@@ -25,7 +25,7 @@ class RosterSimulationTest {
     private static final RosterLimits LIMITS = new RosterLimits(2_000, 4_000, 1_000, 1_000, 5_000);
 
     @Test
-    void votersAreThoseInTheBooksWhateverHappens() {
+    void votersMatchTheRosterWhateverHappens() {
         int changes = 0;
         int failed = 0;
         for (long seed = 0; seed < SEEDS; seed++) {
@@ -58,7 +58,7 @@ class RosterSimulationTest {
         private ManagerRoster roster;
         private MissedHeartbeatTracker watch = new MissedHeartbeatTracker(200, 1_500);
         private @Nullable Runnable delayed;
-        private long dutiesTerm;
+        private long controllerTerm;
         private long followed = -1;
         private long waited;
         private long prepared;
@@ -82,7 +82,7 @@ class RosterSimulationTest {
                 ManagerId victim = living.get(random.nextInt(living.size()));
                 Set<ManagerId> left = new TreeSet<>(group.alive());
                 left.remove(victim);
-                // A group without majority is out of what is promised.
+                // The guarantee does not cover a group without a majority.
                 boolean isBearable = 2
                                         * group.committed().stream()
                                                 .filter(left::contains)
@@ -119,12 +119,12 @@ class RosterSimulationTest {
                 // The answer may be lost.
                 isAsking = random.nextInt(5) == 0;
             }
-            GroupObservation seen = group.sighting();
+            GroupObservation seen = group.observation();
             if (seen == null) {
                 return;
             }
-            if (dutiesTerm != seen.term()) {
-                dutiesTerm = seen.term();
+            if (controllerTerm != seen.term()) {
+                controllerTerm = seen.term();
                 watch = new MissedHeartbeatTracker(200, 1_500);
                 followed = -1;
                 prepared = 0;
@@ -151,22 +151,23 @@ class RosterSimulationTest {
         }
 
         private void begin(GroupObservation seen) {
-            RosterPolicy.Wish wish = policy.next(roster, seen, watch, group.alive()::contains);
-            if (wish == null || random.nextInt(4) == 0) {
+            RosterPolicy.ProposedChange proposed = policy.next(roster, seen, watch, group.alive()::contains);
+            if (proposed == null || random.nextInt(4) == 0) {
                 return;
             }
             int before = survived(roster.members().size(), roster.memberIds());
             Set<ManagerId> wanted = new TreeSet<>(roster.memberIds());
-            if (wish.addition()) {
-                wanted.add(wish.manager().id());
+            if (proposed.addition()) {
+                wanted.add(proposed.manager().id());
             } else {
-                wanted.remove(wish.manager().id());
+                wanted.remove(proposed.manager().id());
             }
             assertThat(survived(wanted.size(), wanted))
-                    .as("%s never lowers the losses that are survived", wish)
+                    .as("%s never lowers the losses that are survived", proposed)
                     .isGreaterThanOrEqualTo(before);
             roster = roster.after(
-                    ManagerChange.begin(roster.changes() + 1, wish.addition(), wish.manager(), false, wish.reason()),
+                    ManagerChange.begin(
+                            roster.changes() + 1, proposed.addition(), proposed.manager(), false, proposed.reason()),
                     ChangePhase.BEGUN);
         }
 

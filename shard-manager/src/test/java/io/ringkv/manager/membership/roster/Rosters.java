@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Ready-made rosters and sightings for tests; ids are small numbers. */
+/** Ready-made rosters and observations for tests; ids are small numbers. */
 final class Rosters {
 
     static final RosterLimits LIMITS = new RosterLimits(10_000, 30_000, 1_000, 1_000, 5_000);
@@ -47,7 +47,7 @@ final class Rosters {
         return ManagerChange.begin(1, false, record(number), true, "test");
     }
 
-    /** Seen by the first voter; all others are well. */
+    /** Seen by the first voter; all others are healthy. */
     static GroupObservation seen(int... voters) {
         Set<ManagerId> ids = new TreeSet<>();
         Map<ManagerId, MemberProgress> others = new TreeMap<>();

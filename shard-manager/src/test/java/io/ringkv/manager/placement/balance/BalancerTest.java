@@ -75,7 +75,7 @@ class BalancerTest {
         List<ShardChange> proposals = Balancer.propose(view);
 
         assertThat(proposals.get(0).reason())
-                .isEqualTo("Server s2 makes room for a replica of s1, which cannot give one to s4 itself.");
+                .isEqualTo("Server s2 makes room for a replica of s1, which cannot move one to s4 directly.");
         SimulatedPlacement cluster = new SimulatedPlacement("", view, new Random(1));
         cluster.settle();
         assertThat(cluster.replicas().values()).containsExactlyInAnyOrder(3, 3, 3, 3, 2);
@@ -90,7 +90,7 @@ class BalancerTest {
 
         assertThat(texts(proposals)).containsExactly("3 TRANSFER_LEADER  s3");
         assertThat(proposals.get(0).reason())
-                .isEqualTo("Server s2 passes a shard on to s3, so that it can take one from s1.");
+                .isEqualTo("Server s2 transfers a leadership to s3, so that it can take over one from s1.");
         SimulatedPlacement cluster = new SimulatedPlacement("", view, new Random(1));
         cluster.settle();
         assertThat(cluster.leaders().values()).containsOnly(1);

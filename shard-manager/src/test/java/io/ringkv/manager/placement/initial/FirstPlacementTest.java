@@ -77,12 +77,12 @@ class FirstPlacementTest {
         List<PlacedShard> placed = FirstPlacement.place(shards(12), 3, servers("", "", "", "", "", ""));
 
         for (ServerId server : replicas(placed).keySet()) {
-            Set<ServerId> companions = new HashSet<>();
+            Set<ServerId> sharedShardCounts = new HashSet<>();
             placed.stream()
                     .map(PlacedShard::voters)
                     .filter(voters -> voters.contains(server))
-                    .forEach(companions::addAll);
-            assertThat(companions).as("companions of %s", server).hasSize(6);
+                    .forEach(sharedShardCounts::addAll);
+            assertThat(sharedShardCounts).as("companions of %s", server).hasSize(6);
         }
     }
 

@@ -25,13 +25,16 @@ final class PlanBlockersTest {
         assertThat(PlanBlockers.of(view(server -> server))).isEmpty();
     }
 
-    /** The fear: the plan is empty only because a server is silent for a moment, and whoever waits goes on too early. */
+    /**
+     * Guards against: the plan is empty only because a server is briefly unresponsive, and a waiting caller continues
+     * too early.
+     */
     @Test
     void aSilentServerIsNamedWhereItEmptiesThePlan() {
         PlacementView silent = view(server -> server.withHeard(false));
 
         assertThat(Planner.propose(silent)).isEmpty();
-        assertThat(PlanBlockers.of(silent)).contains("server s4 is not heard just now");
+        assertThat(PlanBlockers.of(silent)).contains("server s4 is not sending heartbeats");
         assertThat(PlanBlockers.of(view(server -> server.withState(ServerState.SUSPECT))))
                 .contains("server s4 is SUSPECT");
     }

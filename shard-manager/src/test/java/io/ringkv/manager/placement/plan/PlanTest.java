@@ -89,8 +89,8 @@ class PlanTest {
 
         assertThat(plan.steps()).isEmpty();
         assertThat(plan.refusals())
-                .containsExactly("Without s1 there are 2 servers for 3 replicas. Add a server, or lower the replication"
-                        + " factor, first.");
+                .containsExactly("Without s1 there are 2 servers for 3 replicas. First add a server or lower the"
+                        + " replication factor.");
     }
 
     @Test
@@ -105,7 +105,7 @@ class PlanTest {
         assertThat(plan.warnings())
                 .singleElement()
                 .asString()
-                .startsWith("Server s1 is DOWN: what it holds is made anew");
+                .startsWith("Server s1 is DOWN: its replicas are rebuilt");
         assertThat(plan.steps().stream()
                         .filter(step -> step.kind() == OperationKind.REPLACE_REPLICA)
                         .count())
@@ -199,10 +199,7 @@ class PlanTest {
         Plan plan = plan(cluster, new PlannedChange.Drain(id(2)));
 
         assertThat(plan.isPossible()).isTrue();
-        assertThat(plan.warnings())
-                .singleElement()
-                .asString()
-                .startsWith("Up to 2 replicas of a shard will stand in one");
+        assertThat(plan.warnings()).singleElement().asString().startsWith("Up to 2 replicas of a shard will be in one");
     }
 
     @Test

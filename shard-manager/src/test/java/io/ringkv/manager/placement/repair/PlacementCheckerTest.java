@@ -46,7 +46,7 @@ class PlacementCheckerTest {
                 .extracting(PlacementCheckerTest::remedy)
                 .containsExactly("1 REPLACE_REPLICA s2 s4", "2 REPLACE_REPLICA s2 s3");
         assertThat(findings.get(0).sentence())
-                .isEqualTo("Shard 1 has a replica on s2, which is DOWN. It is replaced on s4.");
+                .isEqualTo("Shard 1 has a replica on s2, which is DOWN. It will be replaced by a new replica on s4.");
     }
 
     @Test
@@ -59,14 +59,13 @@ class PlacementCheckerTest {
             assertThat(finding.kind()).isEqualTo(FindingKind.UNDER_MAJORITY);
             assertThat(finding.remedy()).isNull();
             assertThat(finding.sentence())
-                    .isEqualTo(
-                            "Shard 1 has lost its majority: 1 of 3 replicas are well. Nothing can be changed until more"
-                                    + " return of s1, s2.");
+                    .isEqualTo("Shard 1 has lost its majority: 1 of 3 replicas are healthy. It cannot be changed"
+                            + " until enough of these servers return: s1, s2.");
         });
     }
 
     @Test
-    void mendsFirstWhatIsNearestToLosingItsMajority() {
+    void repairsFirstWhatIsNearestToLosingItsMajority() {
         PlacementView view = view(5, 9, shard(1, 1, 2, 3, 4, 5), shard(2, 1, 2, 6, 7, 8), shard(3, 1, 3, 5, 7, 9));
         view = with(view, 1, SampleViews::dead);
         view = with(view, 2, SampleViews::dead);
@@ -126,8 +125,10 @@ class PlacementCheckerTest {
         assertThat(finding.remedy()).isNull();
         assertThat(finding.needsPlace()).isTrue();
         assertThat(finding.sentence())
-                .isEqualTo("Shard 1 has a replica on s1, which is DOWN. No server can take it (1 being emptied,"
-                        + " 1 in maintenance, 1 silent, 2 with a replica of it already, 1 with too little free disk).");
+                .isEqualTo(
+                        "Shard 1 has a replica on s1, which is DOWN. No server can take the replica (1 being drained,"
+                                + " 1 in maintenance, 1 unresponsive, 2 already holding a replica of the shard,"
+                                + " 1 with too little free disk space).");
     }
 
     @Test
@@ -174,7 +175,8 @@ class PlacementCheckerTest {
 
         assertThat(PlacementChecker.check(view)).singleElement().satisfies(finding -> {
             assertThat(finding.kind()).isEqualTo(FindingKind.LEADER_TO_GO);
-            assertThat(finding.sentence()).contains("which is read-only, as its disk is full. It shall be led by s2");
+            assertThat(finding.sentence())
+                    .contains("which is read-only because its disk is full. Leadership will be transferred to s2");
         });
         assertThat(remedies(with(view, 2, server -> server.withReadOnly(true))))
                 .containsExactly("1 TRANSFER_LEADER  s3");
@@ -189,7 +191,7 @@ class PlacementCheckerTest {
         assertThat(PlacementChecker.check(view)).isEmpty();
     }
 
-    /** A leader that takes no growth is better than one that is being emptied. */
+    /** A leader that takes no growth is better than one that is being drained. */
     @Test
     void drainsToAReadOnlyLeaderWhenThereIsNoOther() {
         PlacementView view = view(2, 3, shard(1, 1, 2));
@@ -200,7 +202,7 @@ class PlacementCheckerTest {
         assertThat(remedies(view)).containsExactly("1 TRANSFER_LEADER  s2");
     }
 
-    /** The server lives, so that nobody takes it for dead, and its disk may stay full for ever. */
+    /** The server is alive, so it is never declared DOWN, and its disk may stay full indefinitely. */
     @Test
     void replacesAReplicaThatHasFailedAlsoOnAServerThatIsEmptied() {
         ReplicaFaults faults = new ReplicaFaults(Set.of(id(1)), Set.of(id(1)), false);
@@ -210,16 +212,16 @@ class PlacementCheckerTest {
         assertThat(remedies(with(view, 1, server -> server.withState(ServerState.DRAINING))))
                 .containsExactly("1 REPLACE_REPLICA s1 s4");
         assertThat(remedies(with(view, 1, server -> server.withMaintenance(true))))
-                .as("somebody is about to mend it")
+                .as("an operator is about to repair it")
                 .isEmpty();
         assertThat(PlacementChecker.check(view).get(0).sentence())
-                .isEqualTo("Shard 1 has a replica on s1 that has failed. It is replaced on s4.");
+                .isEqualTo("Shard 1 has a replica on s1 that has failed. It will be replaced by a new replica on s4.");
         assertThat(PlacementChecker.check(with(view, 3, SampleViews::dead)))
                 .extracting(Finding::kind)
                 .containsExactly(FindingKind.UNDER_MAJORITY);
     }
 
-    /** Nobody may come through to it for copies, though it is heard, and it has the fewest replicas. */
+    /** Copies may fail to reach it although it sends heartbeats, and it has the fewest replicas. */
     @Test
     void choosesAnotherServerThanTheOneToWhichCopiesFail() {
         PlacementView view = with(view(3, 5, shard(1, 1, 2, 3)), 1, SampleViews::dead);
@@ -229,7 +231,10 @@ class PlacementCheckerTest {
                 .containsExactly("1 REPLACE_REPLICA s1 s5");
     }
 
-    /** The fear: a voter that lagged for a while cost a server its name, and shards stay without a replica beside it. */
+    /**
+     * Guards against: a voter that lagged for a while cost a server its name, and shards stay without a replica beside
+     * it.
+     */
     @Test
     void choosesAServerToWhichCopiesFailRatherThanNone() {
         PlacementView view = with(view(3, 4, shard(1, 1, 2, 3)), 1, SampleViews::dead);
@@ -238,7 +243,7 @@ class PlacementCheckerTest {
                 .containsExactly("1 REPLACE_REPLICA s1 s4");
     }
 
-    /** The fear: a copy fails once it votes, and then one that is sound is deleted because there are too many. */
+    /** Guards against: a copy fails once it votes, and then one that is sound is deleted because there are too many. */
     @Test
     void removesTheCopyThatFailedRatherThanASoundReplica() {
         ReplicaFaults faults = new ReplicaFaults(Set.of(id(4)), Set.of(), false);
@@ -270,7 +275,7 @@ class PlacementCheckerTest {
         assertThat(PlacementChecker.check(view)).singleElement().satisfies(finding -> {
             assertThat(finding.remedy()).isNull();
             assertThat(finding.needsPlace()).isFalse();
-            assertThat(finding.sentence()).endsWith("which is being emptied. It waits until s2 answers.");
+            assertThat(finding.sentence()).endsWith("which is being drained. The repair waits until s2 answers.");
         });
     }
 
@@ -301,10 +306,10 @@ class PlacementCheckerTest {
 
         assertThat(remedies(view)).containsExactly("1 MOVE_REPLICA s2 s3");
         assertThat(PlacementChecker.check(view).get(0).sentence())
-                .isEqualTo("Shard 1 has 2 replicas in zone a (allowed: 1). The one on s2 moves to s3.");
+                .isEqualTo("Shard 1 has 2 replicas in zone a (allowed: 1). The replica on s2 will move to s3.");
     }
 
-    /** The fear: one full disk in a zone keeps a shard without its third replica, though others have room. */
+    /** Guards against: one full disk in a zone keeps a shard without its third replica, though others have room. */
     @Test
     void makesAMissingReplicaInACrowdedZoneIfNoOtherCanTakeItAndMovesItLater() {
         PlacementView view = view(3, 6, shard(1, 1, 3, 5));
@@ -318,9 +323,9 @@ class PlacementCheckerTest {
         PlacementView full = with(view, 6, server -> server.withDisk(10, 1_000));
         assertThat(remedies(full)).containsExactly("1 REPLACE_REPLICA s5 s2");
 
-        List<ShardView> mended = List.of(shard(1, 1, 2, 3));
-        assertThat(remedies(full.withShards(mended))).isEmpty();
-        assertThat(remedies(view.withShards(mended))).containsExactly("1 MOVE_REPLICA s2 s6");
+        List<ShardView> repaired = List.of(shard(1, 1, 2, 3));
+        assertThat(remedies(full.withShards(repaired))).isEmpty();
+        assertThat(remedies(view.withShards(repaired))).containsExactly("1 MOVE_REPLICA s2 s6");
     }
 
     @Test
@@ -335,7 +340,7 @@ class PlacementCheckerTest {
             assertThat(finding.remedy()).isNull();
             assertThat(finding.sentence())
                     .endsWith(
-                            "It is on hold: it has no leader, its replicas differ, or an operation on it failed lately.");
+                            "The shard is on hold: it has no leader, its replicas differ, or an operation on it failed recently.");
         });
     }
 

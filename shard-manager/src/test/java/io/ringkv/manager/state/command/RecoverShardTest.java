@@ -19,13 +19,13 @@ import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Five servers, one shard on servers 2, 3 and 4, of which some are lost for good. */
+/** Five servers, one shard on servers 2, 3 and 4, of which some are lost permanently. */
 final class RecoverShardTest {
     private static final ShardId SHARD = new ShardId(1);
     private static final ServerId SURVIVOR = Clusters.server(3);
     private static final GroupId NEXT = new GroupId(new UUID(8, 8));
 
-    private final Clusters.Log log = new Clusters.Log().placed(Clusters.founding(5, 1, 3));
+    private final Clusters.Log log = new Clusters.Log().placed(Clusters.bootstrapRecord(5, 1, 3));
     private final ManagedShard before = shard();
 
     @Test
@@ -43,20 +43,20 @@ final class RecoverShardTest {
         assertThat(applied.events()).allMatch(recorded -> recorded.event().isPublished());
     }
 
-    /** Feared: former replicas that return find a majority of their like, and serve what is over. */
+    /** Guards against: replicas of the previous incarnation return, form a majority and serve stale data. */
     @Test
     void hasTheFormerReplicasDeletedWhateverTheyKnow() {
         recover(SURVIVOR, before.record().group(), NEXT);
 
-        List<PendingDeletion> cleanings = log.state().operations().cleanings();
-        assertThat(cleanings)
+        List<PendingDeletion> deletions = log.state().operations().deletions();
+        assertThat(deletions)
                 .extracting(PendingDeletion::server)
                 .containsExactly(Clusters.server(2), Clusters.server(4));
-        assertThat(cleanings).allSatisfy(cleaning -> {
-            assertThat(cleaning.group()).isEqualTo(before.record().group());
-            assertThat(cleaning.epoch()).isGreaterThan(before.reservedEpoch());
-            assertThat(cleaning.configuration().voters()).containsExactly(SURVIVOR);
-            assertThat(cleaning.configuration().isAfter(Clusters.configuration(1_000_000, 2, 3, 4)))
+        assertThat(deletions).allSatisfy(deletion -> {
+            assertThat(deletion.group()).isEqualTo(before.record().group());
+            assertThat(deletion.epoch()).isGreaterThan(before.reservedEpoch());
+            assertThat(deletion.configuration().voters()).containsExactly(SURVIVOR);
+            assertThat(deletion.configuration().isAfter(Clusters.configuration(1_000_000, 2, 3, 4)))
                     .isTrue();
         });
     }
@@ -73,7 +73,7 @@ final class RecoverShardTest {
                 .extracting(Operation::status)
                 .isEqualTo(OperationStatus.CANCELLED);
         assertThat(shard().record().replicaEpoch()).isGreaterThan(underWay.epoch());
-        assertThat(log.state().operations().cleaning(SHARD, Clusters.server(5)))
+        assertThat(log.state().operations().deletion(SHARD, Clusters.server(5)))
                 .as("its target may have a replica already")
                 .isNotNull();
     }
@@ -89,10 +89,10 @@ final class RecoverShardTest {
         assertThat(shard().record().voters()).containsExactly(Clusters.server(4));
         assertThat(shard().record().incarnation()).isEqualTo(3);
         assertThat(shard().formerGroup()).isEqualTo(before.record().group());
-        assertThat(log.state().operations().cleaning(SHARD, Clusters.server(4)))
+        assertThat(log.state().operations().deletion(SHARD, Clusters.server(4)))
                 .as("what it goes on from is not to be deleted")
                 .isNull();
-        assertThat(log.state().operations().cleaning(SHARD, SURVIVOR)).isNotNull();
+        assertThat(log.state().operations().deletion(SHARD, SURVIVOR)).isNotNull();
     }
 
     @Test

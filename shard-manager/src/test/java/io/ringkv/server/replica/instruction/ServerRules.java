@@ -27,8 +27,8 @@ public final class ServerRules {
      * @param fenceOperation operation of that fence
      * @param voters voters of the newest configuration
      * @param isChanging that configuration is transitional, or not committed yet
-     * @param staged who is being caught up before it becomes a voter; 0 = nobody
-     * @param answering who answered it lately, itself included
+     * @param staged who is being caught up before it becomes a voter; 0 = none
+     * @param answering who answered it recently, itself included
      */
     public record Leader(
             int self,
