@@ -39,7 +39,7 @@ final class RecoverShardIT {
             BlockingRingKvClient blocking = client.blocking();
             IntStream.range(0, KEYS).forEach(i -> blocking.put(key(i), Bytes.utf8("before " + i)));
             awaitAppliedEverywhere(cluster);
-            assertThatThrownBy(() -> recover(client, true)).hasMessageContaining("not known to be gone");
+            assertThatThrownBy(() -> recover(client, true)).hasMessageContaining("not known to have lost its majority");
 
             cluster.kill("s1");
             cluster.kill("s2");
@@ -55,7 +55,7 @@ final class RecoverShardIT {
                     WAIT, () -> writes(blocking, "after"), () -> "the shard is written to again: " + reports(cluster));
             IntStream.range(0, KEYS)
                     .forEach(i -> assertThat(blocking.get(key(i)).value()).contains(Bytes.utf8("before " + i)));
-            assertThat(history(client)).anyMatch(text -> text.startsWith("shard 1 recovered with loss from s3"));
+            assertThat(history(client)).anyMatch(text -> text.startsWith("shard 1 recovered with data loss from s3"));
 
             // The one comes back with what it had, the other one's disk is gone: a new server takes its place.
             cluster.restart("s2");

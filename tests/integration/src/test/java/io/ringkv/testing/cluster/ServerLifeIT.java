@@ -40,7 +40,7 @@ final class ServerLifeIT {
             assertThat(removed.getChanged()).isTrue();
             assertThat(change(cluster.client(), remove("s4")).getChanged()).isFalse();
             assertStopsAsRemoved(cluster);
-            assertThat(history(cluster.client())).contains("server s4 is to be emptied", "server s4 removed for ever");
+            assertThat(history(cluster.client())).contains("server s4 is being drained", "server s4 removed permanently");
             cluster.stop("s4");
             cluster.restart("s4");
             assertStopsAsRemoved(cluster);

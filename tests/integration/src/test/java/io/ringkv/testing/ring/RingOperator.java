@@ -119,7 +119,7 @@ final class RingOperator {
     long shardsWithSettledLeaders() {
         return events().stream()
                 .map(HistoryEvent::getText)
-                .filter(text -> text.contains("first leaders settled"))
+                .filter(text -> text.contains("initial leaders settled"))
                 .flatMap(text -> NUMBER.matcher(text).results())
                 .count();
     }
