@@ -1,5 +1,6 @@
 package io.ringkv.testing.process;
 
+import java.util.List;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -17,8 +18,11 @@ public final class ClusterPorts {
 
     private static final int PORTS = 100;
     private static final int PLACES = MANAGERS_OFFSET / PORTS;
-    private static final int FORK = Integer.getInteger("test.first-port", 20_000) / 1_000 % 5;
-    private static final int FIRST = 10_000 + FORK * 2 * MANAGERS_OFFSET;
+    private static final int FORK = Integer.getInteger("test.first-port", 20_000) / 1_000 % 4;
+
+    /** The gap is for the fixed addresses in the data of earlier releases. */
+    private static final int FIRST = List.of(10_000, 12_000, 16_000, 18_000).get(FORK);
+
     private static final AtomicInteger NEXT = new AtomicInteger();
 
     private ClusterPorts() {}
