@@ -19,6 +19,7 @@ import io.ringkv.server.storage.snapshot.StateDamagedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
@@ -32,10 +33,8 @@ import org.slf4j.LoggerFactory;
  * <p>One lock serializes applying, pausing, loading, draining and closing. It is fair, so an apply waits for at most
  * one slice of draining. Readers never take it.
  *
- * <p>Applying continues while a snapshot is written: the store is frozen, writes go to an overlay on the heap, and a
- * background thread streams the store. Afterwards the background thread and the applies drain the overlay into the
- * store in slices. If the overlay exceeds its limit, applying waits for the snapshot: back-pressure on one shard is
- * better than running out of memory.
+ * <p>Applying continues while a background thread writes a snapshot (see {@link LayeredStore}). That thread and the
+ * applies also drain the write buffers, in slices.
  */
 final class ReplicaEngine implements ShardEngine {
 
@@ -70,7 +69,7 @@ final class ReplicaEngine implements ShardEngine {
         this.services = services;
         this.directory = directory;
         this.snapshots = new SnapshotCycle(identity, services, directory);
-        this.layers = new LayeredStore(store);
+        this.layers = new LayeredStore(store, services.budget(), this::requestDrain);
         this.state = state;
         this.applier = new ShardApplier(state, layers, IntentLookup.NONE);
         this.configuration = configuration;
@@ -78,8 +77,7 @@ final class ReplicaEngine implements ShardEngine {
     }
 
     private StateView view(Position position, ChangeSet pending) {
-        return new StateView(
-                layers.base(), layers.overlay(), pending, position, state.meta(), StateView.Counts.of(state));
+        return new StateView(layers.layers(), pending, position, state.meta(), StateView.Counts.of(state));
     }
 
     @Override
@@ -101,7 +99,7 @@ final class ReplicaEngine implements ShardEngine {
                 return null;
             }
             try {
-                advanceSnapshot();
+                advanceLayers();
                 snapshots.waitForRoom(layers);
                 markChanged();
                 ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry));
@@ -124,12 +122,11 @@ final class ReplicaEngine implements ShardEngine {
         lock.lock();
         try {
             checkServing();
-            StateView newest = visible.last();
-            if (newest == null || position.index() <= newest.position().index()) {
+            if (position.index() <= visible.position().index()) {
                 return;
             }
             try {
-                advanceSnapshot();
+                advanceLayers();
                 visible.publish(view(position, ChangeSet.EMPTY));
             } catch (Throwable unexpected) {
                 throw fail(position, unexpected);
@@ -152,13 +149,13 @@ final class ReplicaEngine implements ShardEngine {
         try {
             checkServing();
             try {
-                advanceSnapshot();
+                advanceLayers();
                 SnapshotFile newest = snapshots.takeFinished();
                 ShardMeta meta = state.meta();
                 if (newest == null && meta != null && snapshots.tryBegin(layers, state.dataBytes())) {
                     SnapshotContents contents = contents(meta);
                     snapshots.begin(contents, layers, snapshotDirectory, this::drainInBackground);
-                    visible.rearrange(view(visible.position(), ChangeSet.EMPTY));
+                    publishLayers();
                 }
                 return newest;
             } catch (IOException refused) {
@@ -192,10 +189,27 @@ final class ReplicaEngine implements ShardEngine {
                 state.digest());
     }
 
-    private void advanceSnapshot() throws EngineFailedException {
+    /** Notices the end of a snapshot and drains one slice. */
+    private void advanceLayers() throws EngineFailedException {
         if (snapshots.advance(layers)) {
-            visible.rearrange(view(visible.position(), ChangeSet.EMPTY));
+            publishLayers();
             snapshots.rearranged();
+        }
+        if (layers.isDraining()) {
+            layers.drain(services.settings().drainRecords());
+            publishLayers();
+        }
+    }
+
+    private void publishLayers() {
+        visible.rearrange(view(visible.position(), ChangeSet.EMPTY));
+    }
+
+    private void requestDrain() {
+        try {
+            services.background().execute(this::drainInBackground);
+        } catch (RejectedExecutionException e) {
+            // The process is shutting down, and closing flushes the buffer.
         }
     }
 
@@ -207,14 +221,15 @@ final class ReplicaEngine implements ShardEngine {
         boolean more = true;
         // The next snapshot needs this thread, so do not wait for it.
         while (more && !isStopped() && snapshots.awaitEnd(0)) {
-            if (!lock.tryLock()) {
+            // tryLock alone would overtake a waiting apply.
+            if (lock.hasQueuedThreads() || !lock.tryLock()) {
                 LockSupport.parkNanos(DRAIN_PAUSE_NANOS);
                 continue;
             }
             try {
                 more = !isStopped();
                 if (more) {
-                    advanceSnapshot();
+                    advanceLayers();
                     more = layers.isDraining();
                 }
             } catch (Throwable unexpected) {
@@ -288,12 +303,12 @@ final class ReplicaEngine implements ShardEngine {
     }
 
     private void replaceBy(StoreHandle store, ShardState newState, byte[] newConfiguration) {
-        StoreHandle old = layers.base();
-        layers = new LayeredStore(store);
+        LayeredStore old = layers;
+        layers = new LayeredStore(store, services.budget(), this::requestDrain);
         state = newState;
         applier = new ShardApplier(newState, layers, IntentLookup.NONE);
         configuration = newConfiguration;
-        old.discardWhenUnused();
+        old.discard();
     }
 
     @Override
@@ -346,7 +361,12 @@ final class ReplicaEngine implements ShardEngine {
             if (!closed) {
                 closed = true;
                 visible.close();
-                closeStore();
+                try {
+                    closeStore();
+                } finally {
+                    // The last view must not keep the buffers on the heap.
+                    visible.rearrange(visible.newest().with(layers.layers()));
+                }
             }
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("event=close-not-clean shard={} cause=\"{}\"", identity.shard(), e.toString());
@@ -356,7 +376,7 @@ final class ReplicaEngine implements ShardEngine {
     }
 
     private void closeStore() throws IOException {
-        StoreHandle base = layers.base();
+        StoreHandle base = layers.layers().store();
         boolean quiet = snapshots.awaitEnd(services.settings().closeTimeoutMillis()) && !snapshots.foundDamage();
         boolean keep = quiet
                 && !paused
@@ -364,7 +384,7 @@ final class ReplicaEngine implements ShardEngine {
                 && state.meta() != null
                 && base.isWorthKeeping(services.stores(), state.keys(), state.dataBytes());
         if (!keep) {
-            base.discardWhenUnused();
+            layers.discard();
             return;
         }
         if (!layers.closeClean(services.settings().closeTimeoutMillis()) || failure.get() != null) {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 final class SnapshotCycle {
 
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotCycle.class);
-    private static final long WAIT_STEP_MILLIS = 1_000;
+    private static final long WAIT_STEP_MILLIS = 2;
 
     private final Identity identity;
     private final Services services;
@@ -39,6 +39,9 @@ final class SnapshotCycle {
     /** The last store rebuild was cancelled because it blocked writes, so the next one must not be. */
     private boolean isRebuildOwed;
 
+    /** An apply has waited for the running snapshot. */
+    private boolean hasWaited;
+
     private volatile boolean heldUp;
 
     SnapshotCycle(Identity identity, Services services, ReplicaDirectory directory) {
@@ -54,7 +57,9 @@ final class SnapshotCycle {
      * @throws IOException if there is not enough disk space
      */
     boolean tryBegin(LayeredStore layers, long bytes) throws IOException {
-        return task == null && layers.overlay() == null && services.permit().tryTake(bytes);
+        return task == null
+                && layers.layers().overlay() == null
+                && services.permit().tryTake(bytes);
     }
 
     /**
@@ -63,7 +68,7 @@ final class SnapshotCycle {
      * @param afterwards run on the background thread at the end
      */
     void begin(SnapshotContents contents, LayeredStore layers, Path outbox, Runnable afterwards) {
-        StoreHandle base = layers.base();
+        StoreHandle base = layers.layers().store();
         if (!base.acquire()) {
             throw new IllegalStateException("The store in use was retired.");
         }
@@ -71,8 +76,8 @@ final class SnapshotCycle {
         StoreRebuild rebuild = isFragmented && services.permit().allowsRebuild(contents.dataBytes())
                 ? new StoreRebuild(identity, services, directory.newStoreFile())
                 : null;
-        SnapshotTask begun = new SnapshotTask(contents, base, outbox, rebuild, services.permit()::release);
-        layers.freeze();
+        SnapshotTask begun = new SnapshotTask(contents, layers.freeze(), outbox, rebuild, services.permit()::release);
+        hasWaited = false;
         task = begun;
         try {
             services.background().execute(() -> {
@@ -86,16 +91,16 @@ final class SnapshotCycle {
     }
 
     /**
-     * Notices the end of a snapshot and moves a slice of the overlay into the store. Bounded work.
+     * Notices the end of a snapshot.
      *
-     * @return whether the layers have changed: the overlay is gone, or the store below it was replaced
+     * @return whether the store was replaced by a rebuilt one
      * @throws EngineFailedException if the snapshot found the store corrupt
      */
     boolean advance(LayeredStore layers) throws EngineFailedException {
         SnapshotTask ended = task;
         if (ended != null && ended.isDone()) {
             task = null;
-            layers.beginDraining();
+            layers.unfreeze();
             Throwable damage = ended.damage();
             if (damage != null) {
                 throw new EngineFailedException(String.valueOf(damage.getMessage()), damage);
@@ -108,11 +113,11 @@ final class SnapshotCycle {
             }
             StoreHandle rebuilt = ended.takeRebuilt();
             if (rebuilt != null) {
-                former = layers.exchangeBase(rebuilt);
+                former = layers.exchangeStore(rebuilt);
                 return true;
             }
         }
-        return layers.isDraining() && layers.drain(services.settings().drainRecords());
+        return false;
     }
 
     /** Call this once readers see the new layers. The old store is deleted in the background, because large files take long. */
@@ -129,28 +134,36 @@ final class SnapshotCycle {
     }
 
     /**
-     * Waits for the snapshot if the overlay has exceeded its limit: stalling the shard is better than running out of
-     * memory.
+     * Waits while the overlay is too large: slowing one shard is better than running out of memory. Half of the
+     * overlay's limit is available from the start, and the rest in proportion to the snapshot's progress. Writes that
+     * outrun a long snapshot therefore wait often and briefly, rather than once until it ends.
      */
     void waitForRoom(LayeredStore layers) {
         SnapshotTask writing = task;
-        long limit = services.settings().overlayMaxBytes();
-        if (writing == null || layers.frozenBytes() <= limit) {
+        if (writing == null || hasRoom(layers, writing)) {
             return;
         }
-        LOG.warn(
-                "event=apply-waits-for-snapshot shard={} overlayBytes={} limit={}",
-                identity.shard(),
-                layers.frozenBytes(),
-                limit);
+        if (!hasWaited) {
+            hasWaited = true;
+            LOG.warn(
+                    "event=apply-waits-for-snapshot shard={} overlayBytes={} limit={}",
+                    identity.shard(),
+                    layers.overlayBytes(),
+                    layers.overlayLimitBytes());
+            // Cancel the store rebuild to shorten the wait, but never twice in a row, or the store would grow
+            // indefinitely under steady writes.
+            isRebuildOwed = !isRebuildOwed && writing.skipRebuild();
+        }
         heldUp = true;
-        // Cancel the store rebuild to shorten the wait, but never twice in a row, or the store would grow indefinitely
-        // under steady writes.
-        isRebuildOwed = !isRebuildOwed && writing.skipRebuild();
-        while (!writing.await(WAIT_STEP_MILLIS)) {
-            LOG.warn("event=apply-still-waits-for-snapshot shard={}", identity.shard());
+        boolean ended = false;
+        while (!ended && !hasRoom(layers, writing)) {
+            ended = writing.await(WAIT_STEP_MILLIS);
         }
         heldUp = false;
+    }
+
+    private static boolean hasRoom(LayeredStore layers, SnapshotTask writing) {
+        return layers.overlayBytes() <= Math.max(0, layers.overlayLimitBytes()) * (1 + writing.progress()) / 2;
     }
 
     /** Whether {@link #waitForRoom} waits. Any thread. */

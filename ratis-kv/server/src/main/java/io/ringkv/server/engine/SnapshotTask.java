@@ -7,6 +7,7 @@ import io.ringkv.server.storage.snapshot.StateDamagedException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,6 +24,11 @@ final class SnapshotTask implements Runnable {
 
     private final SnapshotContents contents;
     private final StoreHandle store;
+
+    /** Cleared at the end, so that a finished task does not keep a write buffer on the heap. */
+    private @Nullable Layers frozen;
+
+    private final SnapshotWriter writer;
     private final Path file;
     private final @Nullable StoreRebuild rebuild;
     private final Runnable onEnd;
@@ -36,18 +42,16 @@ final class SnapshotTask implements Runnable {
     /**
      * Prepares a snapshot.
      *
-     * @param store acquired by the caller; released by the task
+     * @param frozen the records; their store is acquired by the caller and released by the task
      * @param rebuild builds a new store from the snapshot; null if none is wanted
      * @param onEnd run once at the end, in any case, before the outcome can be seen
      */
     SnapshotTask(
-            SnapshotContents contents,
-            StoreHandle store,
-            Path directory,
-            @Nullable StoreRebuild rebuild,
-            Runnable onEnd) {
+            SnapshotContents contents, Layers frozen, Path directory, @Nullable StoreRebuild rebuild, Runnable onEnd) {
         this.contents = contents;
-        this.store = store;
+        this.frozen = frozen;
+        this.store = frozen.store();
+        this.writer = new SnapshotWriter(contents, () -> cancelled);
         Position position = contents.header().position();
         this.file = directory.resolve("snapshot-" + position.term() + "-" + position.index());
         this.rebuild = rebuild;
@@ -68,8 +72,7 @@ final class SnapshotTask implements Runnable {
     private void write() {
         try {
             Files.createDirectories(file.toAbsolutePath().getParent());
-            SnapshotWriter writer = new SnapshotWriter(contents, () -> cancelled);
-            long bytes = writer.write(store.store().cursor(new byte[0]), file);
+            long bytes = writer.write(Objects.requireNonNull(frozen).cursor(new byte[0]), file);
             SnapshotFile snapshot = new SnapshotFile(file, contents.header().position(), bytes);
             written.set(snapshot);
             if (rebuild != null) {
@@ -85,6 +88,7 @@ final class SnapshotTask implements Runnable {
     }
 
     private void end() {
+        frozen = null;
         store.release();
         if (cancelled) {
             discardWritten();
@@ -127,6 +131,11 @@ final class SnapshotTask implements Runnable {
     @Nullable
     StoreHandle takeRebuilt() {
         return rebuild == null ? null : rebuild.take();
+    }
+
+    /** The fraction of the records that is written, from 0 to 1. */
+    double progress() {
+        return writer.progress();
     }
 
     boolean isDone() {

@@ -79,7 +79,7 @@ final class StateReader implements ShardReader {
 
     private static ScanPage scan(StateView view, ScanRange range) {
         byte[] end = range.end() == null ? InternalKey.dataEnd() : InternalKey.data(range.end());
-        StoreCursor cursor = MergedCursor.over(view, InternalKey.data(range.start()));
+        StoreCursor cursor = view.cursor(InternalKey.data(range.start()));
         List<StoredRecord> records = new ArrayList<>();
         long bytes = 0;
         long read = 0;

@@ -5,26 +5,28 @@ import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.buffer.MergedCursor;
+import java.util.Iterator;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state after one entry, as readers see it: pending changes hide the overlay, the overlay hides the store.
+ * The state after one entry, as readers see it: pending changes on top of the layers.
  *
  * <p>An entry thus becomes visible atomically and without blocking: its changes are published as pending in one step,
  * written to the lower layers one by one, and dropped once all are written. The lower layers may run ahead of the view,
  * so a read of more than one key must check that the view is still the newest (see {@link VisibleState}); a read of one
  * key need not.
  *
- * @param store records, to be acquired before use
- * @param overlay writes since a snapshot began, or null
+ * @param layers all records but the pending ones
  * @param pending changes of the newest entry while they are being moved
  * @param position last applied entry
  * @param meta the shard's meta, null before its first entry
  * @param counts sizes
  */
 record StateView(
-        StoreHandle store,
-        @Nullable Overlay overlay,
+        Layers layers,
         ChangeSet pending,
         Position position,
         @Nullable ShardMeta meta,
@@ -53,19 +55,53 @@ record StateView(
     /** The record of an internal key, or null. */
     byte @Nullable [] record(byte[] key) {
         byte[] found = pending.get(key);
-        Overlay above = overlay;
-        if (found == null && above != null) {
-            found = above.get(key);
-        }
         if (found == null) {
-            return store.store().get(key);
+            return layers.get(key);
         }
         return ChangeSet.isTombstone(found) ? null : found;
     }
 
+    /** A cursor before the first key at or after {@code from}. */
+    StoreCursor cursor(byte[] from) {
+        return MergedCursor.of(new PendingCursor(pending.map().tailMap(from, true)), layers.cursor(from));
+    }
+
+    private static final class PendingCursor implements StoreCursor {
+        private final Iterator<Map.Entry<byte[], byte[]>> changes;
+        private Map.Entry<byte[], byte[]> change = Map.entry(new byte[0], new byte[0]);
+
+        PendingCursor(Map<byte[], byte[]> sorted) {
+            this.changes = sorted.entrySet().iterator();
+        }
+
+        @Override
+        public boolean next() {
+            if (!changes.hasNext()) {
+                return false;
+            }
+            change = changes.next();
+            return true;
+        }
+
+        @Override
+        public byte[] key() {
+            return change.getKey();
+        }
+
+        @Override
+        public byte[] record() {
+            return change.getValue();
+        }
+    }
+
     /** The same state with its pending changes moved down. */
     StateView settled() {
-        return new StateView(store, overlay, ChangeSet.EMPTY, position, meta, counts);
+        return new StateView(layers, ChangeSet.EMPTY, position, meta, counts);
+    }
+
+    /** The same position and counts on other layers. */
+    StateView with(Layers other) {
+        return new StateView(other, pending, position, meta, counts);
     }
 
     /** Digest of the whole state. */

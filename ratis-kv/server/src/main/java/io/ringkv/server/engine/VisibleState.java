@@ -63,7 +63,8 @@ final class VisibleState {
         return newest().stats();
     }
 
-    private StateView newest() {
+    /** The newest view, also when reads are refused. */
+    StateView newest() {
         StateView newest = view;
         if (newest == null) {
             throw new IllegalStateException("An engine must always have a state.");
@@ -71,7 +72,7 @@ final class VisibleState {
         return newest;
     }
 
-    /** Swaps the view for an equivalent one with different layers; running reads stay valid. */
+    /** Swaps the view for an equivalent one without making consistent reads start over. */
     void rearrange(StateView same) {
         view = same;
     }
@@ -99,12 +100,6 @@ final class VisibleState {
         return closed ? null : view;
     }
 
-    /** The newest view, also when reads are refused; null before the first. */
-    @Nullable
-    StateView last() {
-        return view;
-    }
-
     /** Position of the latest published view, even when reads are rejected. */
     Position position() {
         StateView newest = view;
@@ -112,16 +107,24 @@ final class VisibleState {
     }
 
     /**
-     * Reads one key, or anything that a single view answers.
+     * Reads one key, or anything that a single view answers. The read is repeated if the layers were exchanged
+     * meanwhile: a write may then have moved its key from a layer that the read saw to one that it did not.
      *
+     * @param read without effects: it may be run again
      * @throws EngineClosedException if reads are refused
      */
+    @SuppressWarnings("ReferenceEquality") // Layers are compared by identity.
     <T> T readOne(Function<StateView, T> read) {
-        StateView acquired = acquire();
-        try {
-            return read.apply(acquired);
-        } finally {
-            acquired.store().release();
+        while (true) {
+            StateView acquired = acquire();
+            try {
+                T result = read.apply(acquired);
+                if (newest().layers() == acquired.layers()) {
+                    return result;
+                }
+            } finally {
+                acquired.layers().store().release();
+            }
         }
     }
 
@@ -157,7 +160,7 @@ final class VisibleState {
             }
             // If the store is being retired, a newer view has been or is about to be published, or reads are being
             // closed.
-            if (newest.store().acquire()) {
+            if (newest.layers().store().acquire()) {
                 return newest;
             }
             Thread.onSpinWait();

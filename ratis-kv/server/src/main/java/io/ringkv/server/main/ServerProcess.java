@@ -209,7 +209,7 @@ public final class ServerProcess implements AutoCloseable {
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
                 WriteBufferBudget.forHeap(Runtime.getRuntime().maxMemory()),
-                EngineSettings.DEFAULTS.forHeap(Runtime.getRuntime().maxMemory()),
+                EngineSettings.DEFAULTS,
                 config.bootIds().bootId()));
         return closing.add(RatisReplicaHost.start(
                 new ReplicaHostConfig(

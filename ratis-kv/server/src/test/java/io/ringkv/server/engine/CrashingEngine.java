@@ -39,8 +39,8 @@ final class CrashingEngine {
                 new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)),
                 background,
                 new SnapshotPermit(),
-                new WriteBufferBudget(64 << 20),
-                new EngineSettings(1 << 20, 10, 10_000),
+                new WriteBufferBudget(128 << 10),
+                new EngineSettings(10, 10_000),
                 "boot"));
     }
 

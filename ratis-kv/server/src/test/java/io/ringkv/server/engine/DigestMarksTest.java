@@ -21,8 +21,7 @@ class DigestMarksTest {
     private Path directory;
 
     private EngineFixture fixture(String name) throws Exception {
-        return new EngineFixture(
-                directory.resolve(name), new MemoryStoreProvider(), ReplicaEngineContract.SETTINGS, 7, 20);
+        return new EngineFixture(directory.resolve(name), new MemoryStoreProvider(), EngineFixture.LARGE_BUDGET, 7, 20);
     }
 
     @Test

@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Invariant: an engine opens with the state it was closed with, or empty. Guards against: anything in between. */
 class EngineCleanCloseTest {
 
-    private static final EngineSettings SETTINGS = new EngineSettings(Long.MAX_VALUE, 10, 5_000);
     private static final long END = 230;
 
     @TempDir
@@ -33,8 +32,8 @@ class EngineCleanCloseTest {
 
     @BeforeEach
     void applySome() throws Exception {
-        fixture =
-                new EngineFixture(directory, new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)), SETTINGS, 1, 2_000);
+        fixture = new EngineFixture(
+                directory, new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)), EngineFixture.LARGE_BUDGET, 1, 2_000);
         fixture.applyUpTo(END);
     }
 

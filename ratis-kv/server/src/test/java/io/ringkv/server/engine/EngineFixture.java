@@ -25,38 +25,46 @@ final class EngineFixture implements AutoCloseable {
     static final ShardId SHARD = ShardFixture.SHARD;
     static final int INCARNATION = 1;
 
+    /** A budget with room for everything. */
+    static final long LARGE_BUDGET = 1L << 30;
+
+    /** A budget with room for nothing: writes go straight to the store, and wait for a running snapshot. */
+    static final long NO_BUDGET = 1;
+
     final Path store;
     final Path outbox;
     final HeldExecutor held = new HeldExecutor();
     final SnapshotPermit permit = new SnapshotPermit();
+    final WriteBufferBudget budget;
     final RandomLog log;
     ShardFixture model = new ShardFixture();
     ReplicaEngines engines;
     ShardEngine engine;
     long next;
 
-    EngineFixture(Path directory, StoreProvider stores, EngineSettings settings, long seed, int maxValueBytes)
+    EngineFixture(Path directory, StoreProvider stores, long budgetBytes, long seed, int maxValueBytes)
             throws IOException {
-        this(directory, stores, settings, seed, maxValueBytes, null);
+        this(directory, stores, budgetBytes, seed, maxValueBytes, null);
     }
 
     EngineFixture(
             Path directory,
             StoreProvider stores,
-            EngineSettings settings,
+            long budgetBytes,
             long seed,
             int maxValueBytes,
             @Nullable Executor background)
             throws IOException {
         this.store = directory.resolve("engine");
         this.outbox = directory.resolve("outbox");
+        this.budget = new WriteBufferBudget(budgetBytes);
         this.log = new RandomLog(seed, maxValueBytes);
         this.engines = new ReplicaEngines(new ReplicaEngines.Services(
                 stores,
                 background == null ? held : background,
                 permit,
-                new WriteBufferBudget(64 << 20),
-                settings,
+                budget,
+                new EngineSettings(background == null ? 10 : 3, 10_000),
                 "boot-1"));
         this.engine = open(position -> true);
     }

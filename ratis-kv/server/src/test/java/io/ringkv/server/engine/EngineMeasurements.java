@@ -12,15 +12,17 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
  * Measures one engine alone, to be run by hand: cost of puts and reads, how long a snapshot delays applies, how long loading
- * and clean closing take. On a busy machine the wall-clock figures say little; those by CPU time of the applying thread do.
- * Arguments: directory, number of keys, bytes of a value.
+ * and clean closing take. On a busy machine the wall-clock figures say little; those by CPU time do.
+ * Arguments: directory, number of keys, bytes of a value, MiB for write buffers, and optionally "snapshots".
  */
 final class EngineMeasurements {
 
@@ -28,33 +30,36 @@ final class EngineMeasurements {
 
     private final PrintStream out = new PrintStream(new java.io.FileOutputStream(java.io.FileDescriptor.out), true);
     private final Random random = new Random(1);
+    private final ExecutorService background = Executors.newSingleThreadExecutor();
     private final int keys;
-    private final byte[][] bodies;
+    private final String value;
+    private final WriteBufferBudget budget;
     private long index;
     private long sequence;
     private long longestCpu;
 
-    private EngineMeasurements(int keys, int valueBytes) {
+    private EngineMeasurements(int keys, int valueBytes, long budgetMebibytes) {
         this.keys = keys;
-        this.bodies = new byte[keys][];
-        for (int i = 0; i < keys; i++) {
-            String key = String.format(Locale.ROOT, "%016x", new Random(i).nextLong());
-            bodies[i] = ShardFixture.put(key, "v".repeat(valueBytes)).toByteArray();
-        }
+        this.value = "v".repeat(valueBytes);
+        this.budget = new WriteBufferBudget(Math.max(1, budgetMebibytes << 20));
     }
 
     public static void main(String[] arguments) throws Exception {
-        new EngineMeasurements(Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]))
-                .run(Path.of(arguments[0]));
+        new EngineMeasurements(
+                        Integer.parseInt(arguments[1]), Integer.parseInt(arguments[2]), Long.parseLong(arguments[3]))
+                .run(Path.of(arguments[0]), arguments.length > 4);
     }
 
-    private void run(Path directory) throws Exception {
-        ExecutorService background = Executors.newSingleThreadExecutor();
+    private static String key(int number) {
+        return HexFormat.of().toHexDigits(new SplittableRandom(number).nextLong());
+    }
+
+    private void run(Path directory, boolean withSnapshots) throws Exception {
         ReplicaEngines engines = new ReplicaEngines(new ReplicaEngines.Services(
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
                 background,
                 new SnapshotPermit(),
-                new WriteBufferBudget(64 << 20),
+                budget,
                 EngineSettings.DEFAULTS,
                 "boot"));
         Path store = directory.resolve("engine");
@@ -62,18 +67,20 @@ final class EngineMeasurements {
         create(engine);
         fill(engine);
         say(
-                "data: %d keys, %.1f MB, file %.1f MB",
-                engine.stats().keys(), mb(engine.stats().dataBytes()), mb(size(store)));
+                "data: %d keys, %.1f MB, file %.1f MB, buffers %.1f MB",
+                engine.stats().keys(), mb(engine.stats().dataBytes()), mb(size(store)), mb(budget.usedBytes()));
         for (int round = 0; round < 4; round++) {
             puts(engine, 200_000, "overwrites");
             gets(engine);
         }
-        SnapshotFile snapshot = snapshotUnderLoad(engine, directory.resolve("outbox"));
-        for (int round = 1; round < 4; round++) {
-            snapshot = snapshotUnderLoad(engine, directory.resolve("outbox"));
+        if (withSnapshots) {
+            SnapshotFile snapshot = snapshotUnderLoad(engine, directory.resolve("outbox"));
+            for (int round = 1; round < 4; round++) {
+                snapshot = snapshotUnderLoad(engine, directory.resolve("outbox"));
+            }
+            puts(engine, 200_000, "overwrites after");
+            load(engines, directory, snapshot);
         }
-        puts(engine, 200_000, "overwrites after");
-        load(engines, directory, snapshot);
         long begin = System.nanoTime();
         engine.close();
         say("clean close: %.0f ms", millis(begin));
@@ -99,7 +106,8 @@ final class EngineMeasurements {
     private byte[] entry(int first) {
         EntryEncoder encoder = new EntryEncoder();
         for (int i = 0; i < OPERATIONS; i++) {
-            byte[] body = bodies[first < 0 ? random.nextInt(keys) : (first + i) % keys];
+            byte[] body = ShardFixture.put(key(first < 0 ? random.nextInt(keys) : (first + i) % keys), value)
+                    .toByteArray();
             sequence++;
             encoder.addOpening(
                     LogOperationType.PUT, 1, 1, 0, sequence, Math.max(1, sequence - 256), body, 0, body.length);
@@ -108,9 +116,14 @@ final class EngineMeasurements {
     }
 
     private void fill(ShardEngine engine) throws Exception {
+        long cpu = 0;
         for (int first = 0; first < keys; first += OPERATIONS) {
-            engine.apply(new Position(1, index++), entry(first));
+            byte[] entry = entry(first);
+            cpu -= cpuNanos();
+            engine.apply(new Position(1, index++), entry);
+            cpu += cpuNanos();
         }
+        say("inserts: %.2f us a put (cpu)", cpu / 1e3 / keys);
     }
 
     private void puts(ShardEngine engine, int count, String what) throws Exception {
@@ -118,7 +131,7 @@ final class EngineMeasurements {
         for (int i = 0; i < entries.length; i++) {
             entries[i] = entry(-1);
         }
-        long cpu = cpuNanos();
+        long cpu = cpuNanos() + backgroundCpuNanos();
         long begin = System.nanoTime();
         for (byte[] entry : entries) {
             engine.apply(new Position(1, index++), entry);
@@ -126,15 +139,15 @@ final class EngineMeasurements {
         long operations = (long) entries.length * OPERATIONS;
         say(
                 "%s: %.2f us a put (wall), %.2f us (cpu)",
-                what, (System.nanoTime() - begin) / 1e3 / operations, (cpuNanos() - cpu) / 1e3 / operations);
+                what,
+                (System.nanoTime() - begin) / 1e3 / operations,
+                (cpuNanos() + backgroundCpuNanos() - cpu) / 1e3 / operations);
     }
 
     private void gets(ShardEngine engine) throws Exception {
         byte[][] wanted = new byte[100_000][];
         for (int i = 0; i < wanted.length; i++) {
-            wanted[i] = io.ringkv.rpc.PutOp.parseFrom(bodies[random.nextInt(keys)])
-                    .getKey()
-                    .toByteArray();
+            wanted[i] = ShardFixture.utf8(key(random.nextInt(keys)));
         }
         long cpu = cpuNanos();
         for (byte[] key : wanted) {
@@ -226,6 +239,11 @@ final class EngineMeasurements {
         try (var files = Files.list(directory)) {
             return files.mapToLong(file -> file.toFile().length()).sum();
         }
+    }
+
+    /** CPU time of the background thread, once it has finished its flushes. */
+    private long backgroundCpuNanos() throws Exception {
+        return background.submit(EngineMeasurements::cpuNanos).get();
     }
 
     private static long cpuNanos() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
@@ -17,7 +18,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,18 +30,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Invariant: a snapshot is the state at one position, whatever is applied meanwhile; and nothing applied is ever lost. */
 class EngineSnapshotTest {
 
-    private static final EngineSettings SETTINGS = new EngineSettings(Long.MAX_VALUE, 10, 5_000);
-    private static final EngineSettings NO_ROOM = new EngineSettings(1, 10, 5_000);
-
     @TempDir
     private Path directory;
 
     private EngineFixture fixture(long seed) throws Exception {
-        return fixture("MapDb", seed, SETTINGS);
+        return fixture("MapDb", seed, EngineFixture.LARGE_BUDGET);
     }
 
-    private EngineFixture fixture(String store, long seed, EngineSettings settings) throws Exception {
-        return new EngineFixture(directory.resolve(store + seed), stores(store), settings, seed, 300);
+    private EngineFixture fixture(String store, long seed, long budgetBytes) throws Exception {
+        return new EngineFixture(directory.resolve(store + seed), stores(store), budgetBytes, seed, 300);
     }
 
     private static StoreProvider stores(String name) {
@@ -54,7 +54,7 @@ class EngineSnapshotTest {
     @ValueSource(strings = {"Memory", "MapDb", "Worn"})
     void holdsTheStateAtItsBeginning(String store) throws Exception {
         for (long seed = 0; seed < 4; seed++) {
-            try (EngineFixture fixture = fixture(store, seed, SETTINGS)) {
+            try (EngineFixture fixture = fixture(store, seed, EngineFixture.LARGE_BUDGET)) {
                 fixture.applyUpTo(200);
                 assertThat(fixture.engine.pollSnapshot(fixture.outbox)).isNull();
                 fixture.applyUpTo(300);
@@ -92,7 +92,7 @@ class EngineSnapshotTest {
      */
     @Test
     void rebuildsAFragmentedStoreOnline() throws Exception {
-        try (EngineFixture fixture = fixture("Worn", 3, SETTINGS)) {
+        try (EngineFixture fixture = fixture("Worn", 3, EngineFixture.LARGE_BUDGET)) {
             fixture.applyUpTo(200);
             List<Path> before = storesIn(fixture);
             fixture.engine.pollSnapshot(fixture.outbox);
@@ -112,7 +112,7 @@ class EngineSnapshotTest {
      */
     @Test
     void leavesNoSnapshotThatNobodyAskedFor() throws Exception {
-        try (EngineFixture source = fixture("Memory", 3, SETTINGS);
+        try (EngineFixture source = fixture("Memory", 3, EngineFixture.LARGE_BUDGET);
                 EngineFixture target = fixture(3)) {
             source.applyUpTo(200);
             SnapshotFile received = source.snapshot();
@@ -141,7 +141,7 @@ class EngineSnapshotTest {
     @ParameterizedTest
     @ValueSource(strings = {"Memory", "MapDb", "Worn"})
     void everyMixtureOfLayersReadsAsTheState(String store) throws Exception {
-        try (EngineFixture fixture = fixture(store, 9, SETTINGS)) {
+        try (EngineFixture fixture = fixture(store, 9, EngineFixture.LARGE_BUDGET)) {
             for (int round = 0; round < 12; round++) {
                 fixture.engine.pollSnapshot(fixture.outbox);
                 fixture.applyUpTo(fixture.next + 20 + round);
@@ -183,7 +183,7 @@ class EngineSnapshotTest {
     /** Guards against: how much was removed is forgotten with the restart, and scans walk over it indefinitely. */
     @Test
     void doesNotKeepAFragmentedStoreWhenItIsClosed() throws Exception {
-        try (EngineFixture fixture = fixture("Worn", 3, SETTINGS)) {
+        try (EngineFixture fixture = fixture("Worn", 3, EngineFixture.LARGE_BUDGET)) {
             fixture.applyUpTo(50);
             fixture.engine.close();
 
@@ -213,7 +213,7 @@ class EngineSnapshotTest {
 
     @Test
     void applyingWaitsWhenTheOverlayIsFull() throws Exception {
-        try (EngineFixture fixture = fixture("MapDb", 8, NO_ROOM)) {
+        try (EngineFixture fixture = fixture("MapDb", 8, EngineFixture.NO_BUDGET)) {
             CompletableFuture<Void> applied = holdUp(fixture);
             assertThat(applied).isNotDone();
 
@@ -228,13 +228,56 @@ class EngineSnapshotTest {
     /** Guards against: a replica is closed only when its large snapshot is written. */
     @Test
     void applyingWaitsNoLongerOnceTheSnapshotIsGivenUp() throws Exception {
-        try (EngineFixture fixture = fixture("MapDb", 8, NO_ROOM)) {
+        try (EngineFixture fixture = fixture("MapDb", 8, EngineFixture.NO_BUDGET)) {
             CompletableFuture<Void> applied = holdUp(fixture);
 
             fixture.engine.giveUpSnapshot();
 
             applied.get(30, TimeUnit.SECONDS);
             fixture.assertEqualsModel();
+        }
+    }
+
+    /** Guards against: once the overlay is full, one apply waits for all that is left of a long snapshot. */
+    @Test
+    void applyingContinuesAsTheSnapshotProgresses() throws Exception {
+        FaultyStores stores = new FaultyStores();
+        ExecutorService threads = Executors.newFixedThreadPool(2);
+        try (EngineFixture fixture = new EngineFixture(directory, stores, 2 << 20, 8, 10, threads)) {
+            fixture.applyUpTo(1);
+            ShardFixture writer = ShardFixture.created();
+            putLargeValues(fixture, writer, 1, 35);
+            stores.cursorSteps.drainPermits();
+            fixture.engine.pollSnapshot(fixture.outbox);
+            Future<?> applying = threads.submit(() -> putLargeValues(fixture, writer, 35, 70));
+            awaitCondition(fixture.engine::isHeldUp);
+            long heldAt = fixture.engine.applied().index();
+
+            stores.cursorSteps.release(18);
+
+            awaitCondition(() -> fixture.engine.applied().index() > heldAt);
+            assertThat(applying).as("the snapshot has not ended").isNotDone();
+            stores.cursorSteps.release(1_000_000);
+            applying.get(30, TimeUnit.SECONDS);
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    private static boolean putLargeValues(EngineFixture fixture, ShardFixture writer, long from, long to)
+            throws EngineFailedException {
+        for (long index = from; index < to; index++) {
+            writer.opening(1, index, index, ShardFixture.put("key" + (1_000 + index), "v".repeat(100_000)));
+            fixture.engine.apply(new Position(1, index), writer.entry());
+        }
+        return true;
+    }
+
+    private static void awaitCondition(BooleanSupplier condition) {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
+        while (!condition.getAsBoolean()) {
+            assertThat(System.nanoTime()).as("time for the condition").isLessThan(deadline);
+            Thread.onSpinWait();
         }
     }
 
@@ -254,11 +297,7 @@ class EngineSnapshotTest {
                     }
                 })
                 .start();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!fixture.engine.isHeldUp()) {
-            assertThat(System.nanoTime()).as("applying does not wait").isLessThan(deadline);
-            Thread.onSpinWait();
-        }
+        awaitCondition(fixture.engine::isHeldUp);
         return applied;
     }
 
@@ -286,7 +325,8 @@ class EngineSnapshotTest {
     void backgroundThatTakesNoMoreTasksDoesNotFailTheReplica() throws Exception {
         ExecutorService gone = Executors.newSingleThreadExecutor();
         gone.shutdown();
-        try (EngineFixture fixture = new EngineFixture(directory, stores("MapDb"), SETTINGS, 1, 10, gone)) {
+        try (EngineFixture fixture =
+                new EngineFixture(directory, stores("MapDb"), EngineFixture.LARGE_BUDGET, 1, 10, gone)) {
             fixture.applyUpTo(50);
             assertThat(fixture.engine.pollSnapshot(fixture.outbox)).isNull();
             fixture.applyUpTo(90);
@@ -298,7 +338,7 @@ class EngineSnapshotTest {
     @Test
     void receivedSnapshotReplacesTheStateEvenWhileOneIsWritten() throws Exception {
         try (EngineFixture source = fixture(11);
-                EngineFixture target = fixture("Memory", 11, SETTINGS)) {
+                EngineFixture target = fixture("Memory", 11, EngineFixture.LARGE_BUDGET)) {
             source.applyUpTo(300);
             SnapshotFile snapshot = source.snapshot();
             target.applyUpTo(100);

@@ -9,7 +9,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Invariant: a replica whose store has failed serves nothing more, and puts nothing of it into a snapshot. */
 class EngineStoreFaultsTest {
-    private static final EngineSettings SETTINGS = new EngineSettings(Long.MAX_VALUE, 10, 5_000);
 
     @TempDir
     private Path directory;
@@ -19,7 +18,8 @@ class EngineStoreFaultsTest {
         for (FaultyStores.Fault fault :
                 new FaultyStores.Fault[] {FaultyStores.Fault.HIDE_A_RECORD, FaultyStores.Fault.FLIP_A_BIT}) {
             FaultyStores stores = new FaultyStores();
-            EngineFixture fixture = new EngineFixture(directory.resolve(fault.name()), stores, SETTINGS, 1, 50);
+            EngineFixture fixture =
+                    new EngineFixture(directory.resolve(fault.name()), stores, EngineFixture.NO_BUDGET, 1, 50);
             fixture.applyUpTo(100);
             stores.fault = fault;
             fixture.engine.pollSnapshot(fixture.outbox);
@@ -37,7 +37,7 @@ class EngineStoreFaultsTest {
     @Test
     void storeThatCannotGrowStopsTheReplica() throws Exception {
         FaultyStores stores = new FaultyStores();
-        EngineFixture fixture = new EngineFixture(directory, stores, SETTINGS, 1, 50);
+        EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.NO_BUDGET, 1, 50);
         fixture.applyUpTo(40);
         stores.fault = FaultyStores.Fault.DISK_FULL;
 
@@ -51,7 +51,7 @@ class EngineStoreFaultsTest {
     @Test
     void readThatMeetsDamageStopsTheReplica() throws Exception {
         FaultyStores stores = new FaultyStores();
-        EngineFixture fixture = new EngineFixture(directory, stores, SETTINGS, 1, 50);
+        EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.NO_BUDGET, 1, 50);
         fixture.applyUpTo(40);
         stores.fault = FaultyStores.Fault.FAIL_READS;
 

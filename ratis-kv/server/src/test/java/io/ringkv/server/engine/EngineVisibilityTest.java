@@ -50,8 +50,7 @@ class EngineVisibilityTest {
                 ? new MemoryStoreProvider()
                 : new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
         ExecutorService background = Executors.newSingleThreadExecutor();
-        EngineSettings settings = new EngineSettings(100_000, 3, 10_000);
-        try (EngineFixture fixture = new EngineFixture(directory, stores, settings, 1, 10, background)) {
+        try (EngineFixture fixture = new EngineFixture(directory, stores, 100_000, 1, 10, background)) {
             fixture.applyUpTo(1);
             for (int i = 0; i < KEYS; i++) {
                 keys.add(ShardFixture.utf8("key" + i));

@@ -6,6 +6,7 @@ import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /** Stores on the heap that go wrong when told to. */
@@ -21,6 +22,10 @@ final class FaultyStores implements StoreProvider {
     }
 
     volatile Fault fault = Fault.NONE;
+
+    /** Each step of a cursor takes one permit. */
+    final Semaphore cursorSteps = new Semaphore(Integer.MAX_VALUE / 2);
+
     private final MemoryStoreProvider memory = new MemoryStoreProvider();
 
     @Override
@@ -77,7 +82,7 @@ final class FaultyStores implements StoreProvider {
             if (fault == Fault.HIDE_A_RECORD) {
                 cursor.next();
             }
-            return fault == Fault.FLIP_A_BIT ? new FlippingCursor(cursor) : cursor;
+            return new FaultyCursor(cursor, cursorSteps, fault == Fault.FLIP_A_BIT);
         }
 
         @Override
@@ -101,10 +106,12 @@ final class FaultyStores implements StoreProvider {
         }
     }
 
-    /** Changes the last bit of every record. */
-    private record FlippingCursor(ShardStore.StoreCursor cursor) implements ShardStore.StoreCursor {
+    /** Waits for a permit before each step, and may change the last bit of every record. */
+    private record FaultyCursor(ShardStore.StoreCursor cursor, Semaphore steps, boolean flips)
+            implements ShardStore.StoreCursor {
         @Override
         public boolean next() {
+            steps.acquireUninterruptibly();
             return cursor.next();
         }
 
@@ -116,7 +123,7 @@ final class FaultyStores implements StoreProvider {
         @Override
         public byte[] record() {
             byte[] record = cursor.record().clone();
-            record[record.length - 1] ^= 1;
+            record[record.length - 1] ^= (byte) (flips ? 1 : 0);
             return record;
         }
     }

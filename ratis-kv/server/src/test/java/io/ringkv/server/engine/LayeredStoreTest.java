@@ -18,12 +18,13 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** The layers must read as one map at every step of a snapshot's life, for the writer and for every view. */
+/** The layers must read as one map at every step of a snapshot or flush, for the writer and for every view. */
 class LayeredStoreTest {
 
     private final ShardStore store = new MemoryStoreProvider().create(Path.of("unused"));
     private final StoreHandle handle = new StoreHandle(store, Path.of("unused"), Runnable::run);
-    private final LayeredStore layers = new LayeredStore(handle);
+    private final WriteBufferBudget budget = new WriteBufferBudget(1 << 20);
+    private final LayeredStore layers = new LayeredStore(handle, budget, () -> {});
     private final NavigableMap<String, String> expected = new TreeMap<>();
 
     @Test
@@ -31,18 +32,22 @@ class LayeredStoreTest {
         for (long seed = 0; seed < 60; seed++) {
             Random random = new Random(seed);
             for (int step = 0; step < 120; step++) {
-                switch (random.nextInt(5)) {
+                switch (random.nextInt(6)) {
                     case 0 -> {
-                        if (layers.overlay() == null) {
+                        if (layers.layers().overlay() == null) {
                             layers.freeze();
                         } else if (random.nextInt(3) == 0) {
-                            layers.beginDraining();
+                            layers.unfreeze();
                         }
                     }
-                    case 1 -> {
-                        if (layers.isDraining()) {
-                            layers.drain(1 + random.nextInt(5));
+                    case 1, 2 -> layers.drain(1 + random.nextInt(20));
+                    case 3 -> {
+                        if (random.nextInt(5) == 0) {
+                            requestFlush();
                         }
+                        // Other replicas use up the budget, or give it back.
+                        long others = budget.usedBytes() >= budget.limitBytes() ? -1 : 1;
+                        budget.reserve(others * budget.limitBytes());
                     }
                     default -> write(random, seed);
                 }
@@ -59,7 +64,8 @@ class LayeredStoreTest {
                 changes.remove(key);
                 expected.remove(hex(key));
             } else {
-                byte[] record = {(byte) random.nextInt(), (byte) random.nextInt()};
+                byte[] record = new byte[1 + random.nextInt(100)];
+                random.nextBytes(record);
                 changes.put(key, record);
                 expected.put(hex(key), hex(record));
             }
@@ -71,10 +77,9 @@ class LayeredStoreTest {
     }
 
     private void assertReadsAsExpected(ChangeSet pending, long seed) {
-        StateView view = new StateView(
-                handle, layers.overlay(), pending, Position.NONE, null, StateView.Counts.of(new ShardState()));
+        StateView view = view(pending);
         NavigableMap<String, String> scanned = new TreeMap<>();
-        StoreCursor cursor = MergedCursor.over(view, new byte[0]);
+        StoreCursor cursor = view.cursor(new byte[0]);
         byte[] previous = new byte[0];
         while (cursor.next()) {
             assertThat(Arrays.compareUnsigned(previous, cursor.key())).isNegative();
@@ -91,36 +96,75 @@ class LayeredStoreTest {
         }
     }
 
-    @Test
-    void drainingIsBoundedPerStep() {
+    private StateView view(ChangeSet pending) {
+        return new StateView(layers.layers(), pending, Position.NONE, null, StateView.Counts.of(new ShardState()));
+    }
+
+    private void requestFlush() {
+        budget.noteRefused(Integer.MAX_VALUE);
+    }
+
+    private void put(int keys, int value) {
         ShardFixture.Changes changes = new ShardFixture.Changes();
-        for (int i = 0; i < 100; i++) {
-            changes.put(new byte[] {1, 0, (byte) i}, new byte[] {1});
+        for (int i = 0; i < keys; i++) {
+            changes.put(new byte[] {1, 0, (byte) i}, new byte[] {(byte) value});
         }
-        layers.freeze();
         layers.write(changes.set());
-        assertThat(layers.frozenBytes()).isPositive();
-        assertThat(count()).isZero();
-        layers.beginDraining();
-        assertThat(layers.frozenBytes()).isZero();
-        for (int slice = 1; slice < 10; slice++) {
-            assertThat(layers.drain(10)).isFalse();
-            assertThat(count()).isEqualTo(10 * slice);
-        }
-        assertThat(layers.drain(10)).isTrue();
-        assertThat(layers.overlay()).isNull();
     }
 
     @Test
-    void overlayCountsWhatItHolds() {
-        Overlay overlay = new Overlay();
-        overlay.put(new byte[10], new byte[100]);
-        long one = overlay.bytes();
-        assertThat(one).isGreaterThan(110);
-        overlay.put(new byte[10], new byte[50]);
-        assertThat(overlay.bytes()).isEqualTo(one - 50);
-        overlay.put(new byte[10], ChangeSet.tombstone());
-        assertThat(overlay.bytes()).isEqualTo(one - 100);
+    void flushesInBoundedSlicesAndReturnsTheMemory() {
+        put(95, 1);
+        assertThat(count()).isZero();
+        requestFlush();
+        for (int slice = 1; slice < 10; slice++) {
+            layers.drain(10);
+            assertThat(count()).isEqualTo(10 * slice);
+            assertThat(budget.usedBytes()).isPositive();
+        }
+        layers.drain(10);
+        assertThat(layers.isDraining()).isFalse();
+        assertThat(count()).isEqualTo(95);
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void snapshotLeavesBufferedRecordsInTheBuffer() {
+        put(50, 1);
+        Layers frozen = layers.freeze();
+        put(100, 2);
+        assertThat(frozen.get(new byte[] {1, 0, 0})).containsExactly(1);
+        layers.unfreeze();
+        layers.drain(1_000);
+
+        assertThat(layers.layers().overlay()).isNull();
+        assertThat(layers.get(new byte[] {1, 0, 0})).containsExactly(2);
+        assertThat(count()).isZero();
+    }
+
+    /** Guards against: a slow reader no longer finds the key in the overlay, and reads it from a retired store. */
+    @Test
+    void readIsRepeatedWhenItsLayersWereExchanged() {
+        byte[] key = {1, 0, 0};
+        store.put(key, new byte[] {1});
+        layers.freeze();
+        put(1, 2);
+        VisibleState visible = new VisibleState();
+        visible.publish(view(ChangeSet.EMPTY));
+
+        String seen = visible.readOne(view -> {
+            if (layers.layers().store().equals(handle)) {
+                ShardStore rebuilt = new MemoryStoreProvider().create(Path.of("unused"));
+                layers.unfreeze();
+                layers.exchangeStore(new StoreHandle(rebuilt, Path.of("unused"), Runnable::run));
+                visible.rearrange(view(ChangeSet.EMPTY));
+                budget.reserve(budget.limitBytes());
+                put(1, 3);
+            }
+            return String.valueOf(text(view.record(key)));
+        });
+
+        assertThat(seen).isEqualTo("03");
     }
 
     @Test

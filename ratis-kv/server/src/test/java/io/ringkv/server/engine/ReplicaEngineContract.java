@@ -16,8 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** What an engine does, on every kind of store; a subclass names the kind. */
 abstract class ReplicaEngineContract {
 
-    static final EngineSettings SETTINGS = new EngineSettings(Long.MAX_VALUE, 10, 5_000);
-
     @TempDir
     Path directory;
 
@@ -25,7 +23,11 @@ abstract class ReplicaEngineContract {
 
     EngineFixture fixture(long seed, int maxValueBytes) throws Exception {
         return new EngineFixture(
-                directory.resolve("seed" + seed + "-" + maxValueBytes), stores(), SETTINGS, seed, maxValueBytes);
+                directory.resolve("seed" + seed + "-" + maxValueBytes),
+                stores(),
+                seed % 3 == 0 ? 16 << 10 : EngineFixture.LARGE_BUDGET,
+                seed,
+                maxValueBytes);
     }
 
     @Test

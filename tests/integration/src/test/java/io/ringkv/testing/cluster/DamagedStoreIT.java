@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -41,10 +42,13 @@ final class DamagedStoreIT {
                     .mapToObj(i -> client.put(key(i), value(i), LongTimeouts.WRITE))
                     .toList()
                     .forEach(CompletableFuture::join);
-            String leader = cluster.runningServers().stream()
-                    .filter(server -> replica(cluster, server).getLeaderReady())
-                    .findFirst()
-                    .orElseThrow();
+            // A clean stop moves the records from the write buffer to the store.
+            for (String server : List.copyOf(cluster.runningServers())) {
+                cluster.stop(server);
+                cluster.restart(server);
+            }
+            EmbeddedCluster.await(WAIT, () -> leader(cluster).isPresent(), () -> "a leader");
+            String leader = leader(cluster).orElseThrow();
 
             damage(directory.resolve(leader), new Random(7));
 
@@ -71,6 +75,13 @@ final class DamagedStoreIT {
                     },
                     () -> "three equal replicas");
         }
+    }
+
+    private static Optional<String> leader(EmbeddedCluster cluster) {
+        return cluster.runningServers().stream()
+                .filter(server ->
+                        cluster.server(server).replicas().reports().stream().anyMatch(ReplicaReport::getLeaderReady))
+                .findFirst();
     }
 
     private static ReplicaReport replica(EmbeddedCluster cluster, String server) {

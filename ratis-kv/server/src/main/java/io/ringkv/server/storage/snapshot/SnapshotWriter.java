@@ -21,11 +21,14 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Writes a snapshot in one pass, recomputing counts and digest on the way. The file gets its final name only once it is
- * complete and durable. Used by one background thread.
+ * complete and durable. Used by one background thread, except for {@link #progress}.
  */
 public final class SnapshotWriter {
 
     private static final int BYTES_PER_INDEX_BYTE = 1_024;
+
+    /** Syncing as it goes keeps the last sync short, which applies and the syncs of the Raft log may have to wait for. */
+    private static final long SYNC_EVERY_BYTES = 32L << 20;
 
     private final SnapshotContents contents;
     private final BooleanSupplier cancelled;
@@ -34,6 +37,8 @@ public final class SnapshotWriter {
     private long indexEntries;
     private long indexedUpTo;
     private long dataBytes;
+    private long syncedBytes;
+    private volatile double progress;
 
     /**
      * @param cancelled checked once per chunk; if it returns true, writing stops and leaves no file
@@ -61,7 +66,7 @@ public final class SnapshotWriter {
                     StandardOpenOption.CREATE,
                     StandardOpenOption.TRUNCATE_EXISTING,
                     StandardOpenOption.WRITE)) {
-                bytes = writeAll(new SectionWriter(channel), records);
+                bytes = writeAll(channel, records);
                 channel.force(true);
             }
             DurableFiles.publish(temporary, file);
@@ -71,7 +76,13 @@ public final class SnapshotWriter {
         }
     }
 
-    private long writeAll(SectionWriter out, StoreCursor records) throws IOException, StateDamagedException {
+    /** The fraction of the records that is written, from 0 to 1. May be called from any thread. */
+    public double progress() {
+        return progress;
+    }
+
+    private long writeAll(FileChannel channel, StoreCursor records) throws IOException, StateDamagedException {
+        SectionWriter out = new SectionWriter(channel);
         out.writeRaw(contents.header().encode());
         out.begin(SnapshotFormat.META);
         out.writer().writeBytes(ShardMetaCodec.encode(contents.meta()));
@@ -84,7 +95,7 @@ public final class SnapshotWriter {
             out.end();
         }
         writeSessions(out);
-        long keys = writeRecords(out, records);
+        long keys = writeRecords(channel, out, records);
         ShardState.addMeta(digest, contents.meta());
         check(keys, digest.value());
         long indexOffset = out.position();
@@ -114,7 +125,7 @@ public final class SnapshotWriter {
         out.end();
     }
 
-    private long writeRecords(SectionWriter out, StoreCursor records) throws IOException {
+    private long writeRecords(FileChannel channel, SectionWriter out, StoreCursor records) throws IOException {
         out.begin(SnapshotFormat.DATA);
         boolean chunkBegins = true;
         while (records.next()) {
@@ -135,6 +146,11 @@ public final class SnapshotWriter {
             chunkBegins = out.endItem();
             if (chunkBegins) {
                 stopIfCancelled();
+                progress = Math.min(1, (double) dataBytes / contents.dataBytes());
+                if (dataBytes - syncedBytes >= SYNC_EVERY_BYTES) {
+                    channel.force(false);
+                    syncedBytes = dataBytes;
+                }
             }
         }
         return out.end();
