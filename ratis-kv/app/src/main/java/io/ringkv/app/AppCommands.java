@@ -12,6 +12,7 @@ import io.ringkv.lab.command.LabRunCommand;
 import io.ringkv.lab.command.LabSabotagesCommand;
 import io.ringkv.lab.command.LabShrinkCommand;
 import java.util.List;
+import picocli.CommandLine;
 
 /** Adds the commands that start a process, the benchmarks and the lab to the command line. */
 public final class AppCommands implements CommandProvider {
@@ -21,7 +22,7 @@ public final class AppCommands implements CommandProvider {
                 ProcessCommand.withSettingFlags(new ServerCommand()),
                 ProcessCommand.withSettingFlags(new ManagerCommand()),
                 new DevCommand(),
-                new BenchCommand(),
+                new CommandLine(new BenchCommand()).addSubcommand(new ServerSweepCommand()),
                 new OverloadCommand(),
                 ProcessCommand.withSettingFlags(new ServersCommand()),
                 CommandGroup.of(

@@ -53,7 +53,7 @@ final class AsyncCallers {
         List<Caller> all = new ArrayList<>();
         for (int i = 0; i < callers; i++) {
             RingKvClient client = clients.get(i % clients.size());
-            all.add(new Caller(client, data, workload, tally, () -> stopped, seeds.split()));
+            all.add(new Caller(Target.of(client), data, workload, tally, () -> stopped, seeds.split()));
         }
         all.forEach(Caller::runAsync);
         TimeUnit.MILLISECONDS.sleep(warmUpMillis);

@@ -16,11 +16,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
 /** Implements {@code ringkv bench}. */
 @Command(
         name = "bench",
+        subcommands = ClientSweepCommand.class,
         description = {
             "Benchmark a running cluster with N callers in this process, each with one operation in" + " flight.",
             "Writes keys that start with bench/. Warm the servers up first: a JVM is slow during "
@@ -33,6 +35,7 @@ import picocli.CommandLine.Option;
             "  ringkv bench --callers 1,64,256 --warm-up 60s",
             "  ringkv bench --workload get --style async --dir .ringkv/7400 -o json",
             "  ringkv bench --workload put,mix --during \"server drain s4 --wait\"",
+            "  ringkv bench p2 --out results",
         })
 public final class BenchCommand extends ClientCommand {
     private static final int MOST_CALLERS = 4096;
@@ -124,16 +127,16 @@ public final class BenchCommand extends ClientCommand {
         BenchData data = data();
         ProcessCpu servers = directory == null ? ProcessCpu.none() : ProcessCpu.ofServersIn(directory);
         console.say("loading " + keys + " keys");
-        DataLoad.run(client, data);
+        Target target = Target.of(client);
+        DataLoad.run(target, data);
         List<BenchResult> loads = new ArrayList<>();
         List<ChangeResult> changes = new ArrayList<>();
         for (Workload workload : workloads) {
             for (int number : callers) {
                 console.say("measuring " + workload + " with " + number + " " + style + " callers");
-                try (ClosedLoop load = new ClosedLoop(client, data, workload, style, number, seed, servers)) {
+                try (ClosedLoop load = new ClosedLoop(List.of(target), data, workload, style, number, seed, servers)) {
                     if (during.isEmpty()) {
-                        pause(warmUp);
-                        loads.add(load.measure(() -> pause(time)));
+                        loads.add(load.measure(warmUp, time));
                     }
                     for (String commands : during) {
                         int failed = change(new ClusterChange(commands, client, context()), load, changes, console);
@@ -189,7 +192,18 @@ public final class BenchCommand extends ClientCommand {
                         ErrorCode.INVALID_ARGUMENT, "--callers " + number + " is out of range: 1 to " + MOST_CALLERS);
             }
         }
-        for (Duration duration : List.of(time, warmUp)) {
+        checkDurations(time, warmUp);
+    }
+
+    /** Rejects options between {@code bench} and its subcommand, which would otherwise be ignored. */
+    public static void checkNoOptionsBefore(CommandSpec subcommand) {
+        if (!subcommand.parent().commandLine().getParseResult().matchedOptions().isEmpty()) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Put the options after " + subcommand.name());
+        }
+    }
+
+    static void checkDurations(Duration... durations) {
+        for (Duration duration : durations) {
             if (duration.isNegative() || duration.compareTo(LONGEST) > 0) {
                 throw new RingKvException(
                         ErrorCode.INVALID_ARGUMENT, "A measurement may last at most 1h, not " + duration);

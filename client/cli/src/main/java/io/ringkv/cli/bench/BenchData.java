@@ -28,7 +28,7 @@ public record BenchData(int keys, int keyBytes, int valueBytes) {
     }
 
     /** The key with this number, from 0. */
-    Bytes keyNumber(long number) {
+    public Bytes keyNumber(long number) {
         String digits = Long.toString(number);
         return Bytes.utf8(PREFIX + "0".repeat(keyBytes - PREFIX.length() - digits.length()) + digits);
     }

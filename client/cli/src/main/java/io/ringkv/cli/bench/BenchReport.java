@@ -101,13 +101,13 @@ final class BenchReport {
                 result.change());
     }
 
-    private static void print(List<Map<String, @Nullable Object>> results, Console console) {
+    static void print(List<Map<String, @Nullable Object>> results, Console console) {
         Map<String, @Nullable Object> document = Console.document();
         document.put("results", results);
         console.document(document);
     }
 
-    private static String number(double value) {
+    static String number(double value) {
         return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, value < 1 ? "%.3f" : "%.2f", value);
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param latencyNanos of the successful ones
  * @param serverCpuSeconds CPU time of all servers together during the measurement, when it is known
  */
-record BenchResult(
+public record BenchResult(
         Workload workload,
         CallerStyle style,
         int callers,
@@ -27,11 +27,11 @@ record BenchResult(
         long failures,
         Histogram latencyNanos,
         OptionalDouble serverCpuSeconds) {
-    double operationsPerSecond() {
+    public double operationsPerSecond() {
         return operations / seconds;
     }
 
-    double percentileMillis(double percentile) {
+    public double percentileMillis(double percentile) {
         return latencyNanos.getValueAtPercentile(percentile) / 1e6;
     }
 

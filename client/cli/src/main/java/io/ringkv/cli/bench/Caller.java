@@ -1,6 +1,5 @@
 package io.ringkv.cli.bench;
 
-import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.RingKvException;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -18,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Caller {
     private static final long REFUSED_MILLIS = 1;
 
-    private final RingKvClient client;
+    private final Target target;
     private final BenchData data;
     private final Workload workload;
     private final Tally tally;
@@ -29,13 +28,13 @@ final class Caller {
 
     /** @param stopped whether to send nothing more; asked before each operation */
     Caller(
-            RingKvClient client,
+            Target target,
             BenchData data,
             Workload workload,
             Tally tally,
             BooleanSupplier stopped,
             SplittableRandom random) {
-        this.client = client;
+        this.target = target;
         this.data = data;
         this.workload = workload;
         this.tally = tally;
@@ -80,7 +79,7 @@ final class Caller {
     private CompletableFuture<?> begin() {
         startedNanos = System.nanoTime();
         try {
-            return workload.start(client, data, random.nextLong());
+            return workload.start(target, data, random.nextLong());
         } catch (RuntimeException e) {
             // The client rejected the call, for example because its queue is full. An immediate retry would only take
             // CPU time from other callers.

@@ -1,10 +1,11 @@
 package io.ringkv.cli.bench;
 
-import io.ringkv.client.RingKvClient;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalDouble;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 
 /**
  * A closed-loop load of N callers in one process: each sends its next operation when it has the reply to the previous
@@ -13,7 +14,7 @@ import java.util.SplittableRandom;
  *
  * <p>The load runs until it is closed, and any number of steps may be measured meanwhile. Used by one thread.
  */
-final class ClosedLoop implements AutoCloseable {
+public final class ClosedLoop implements AutoCloseable {
     private final Workload workload;
     private final CallerStyle style;
     private final ProcessCpu servers;
@@ -23,7 +24,7 @@ final class ClosedLoop implements AutoCloseable {
 
     /** The activity that a measurement spans. */
     @FunctionalInterface
-    interface Step {
+    public interface Step {
         /** Returns when the measurement is to end. */
         void run() throws InterruptedException;
     }
@@ -31,11 +32,12 @@ final class ClosedLoop implements AutoCloseable {
     /**
      * Begins the load.
      *
+     * @param targets the clients, which are dealt out to the callers in turn
      * @param number of callers
      * @param servers whose CPU time is measured too
      */
-    ClosedLoop(
-            RingKvClient client,
+    public ClosedLoop(
+            List<Target> targets,
             BenchData data,
             Workload workload,
             CallerStyle style,
@@ -47,7 +49,8 @@ final class ClosedLoop implements AutoCloseable {
         this.servers = servers;
         SplittableRandom seeds = new SplittableRandom(seed);
         for (int i = 0; i < number; i++) {
-            callers.add(new Caller(client, data, workload, tally, () -> stopped, seeds.split()));
+            callers.add(
+                    new Caller(targets.get(i % targets.size()), data, workload, tally, () -> stopped, seeds.split()));
         }
         callers.forEach(this::start);
     }
@@ -63,7 +66,7 @@ final class ClosedLoop implements AutoCloseable {
     }
 
     /** Measures the replies that arrive while a step runs. Failures since the last measurement count too. */
-    BenchResult measure(Step step) throws InterruptedException {
+    public BenchResult measure(Step step) throws InterruptedException {
         OptionalDouble cpuBefore = servers.seconds();
         Tally.Window unmeasured = tally.next();
         long startedNanos = System.nanoTime();
@@ -82,6 +85,17 @@ final class ClosedLoop implements AutoCloseable {
                 cpuBefore.isPresent() && cpuAfter.isPresent()
                         ? OptionalDouble.of(cpuAfter.getAsDouble() - cpuBefore.getAsDouble())
                         : OptionalDouble.empty());
+    }
+
+    /** Lets the load run unmeasured for {@code warmUp}, then measures it for {@code time}. */
+    public BenchResult measure(Duration warmUp, Duration time) throws InterruptedException {
+        TimeUnit.NANOSECONDS.sleep(warmUp.toNanos());
+        return measure(() -> TimeUnit.NANOSECONDS.sleep(time.toNanos()));
+    }
+
+    /** The number of operations that failed since the last measurement. After {@link #close}, none is in flight. */
+    public long lateFailures() {
+        return tally.next().failureCount();
     }
 
     /** Stops the load; throws if a caller met an exception other than a RingKV error. */

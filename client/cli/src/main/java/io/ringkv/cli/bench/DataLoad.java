@@ -1,7 +1,5 @@
 package io.ringkv.cli.bench;
 
-import io.ringkv.client.PutResult;
-import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.RingKvException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -9,7 +7,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /** Writes every benchmark key once, with many puts in flight, before the measurements begin. */
-final class DataLoad {
+public final class DataLoad {
     private static final int MOST_IN_FLIGHT = 512;
 
     /** Well below the client's queue limit. */
@@ -24,13 +22,13 @@ final class DataLoad {
     }
 
     /** Returns when all keys are acknowledged; throws the first failure. */
-    static void run(RingKvClient client, BenchData data) throws InterruptedException {
+    public static void run(Target target, BenchData data) throws InterruptedException {
         int inFlight = inFlight(data);
         Semaphore permits = new Semaphore(inFlight);
         AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
         for (int number = 0; number < data.keys() && failure.get() == null; number++) {
             permits.acquire();
-            CompletableFuture<PutResult> unused = client.put(data.keyNumber(number), data.value(number))
+            CompletableFuture<?> unused = target.put(data.keyNumber(number), data.value(number))
                     .whenComplete((result, thrown) -> {
                         if (thrown != null) {
                             failure.compareAndSet(null, thrown);

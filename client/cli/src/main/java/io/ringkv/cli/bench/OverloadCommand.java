@@ -123,7 +123,7 @@ public final class OverloadCommand extends ClientCommand {
                         : ProcessCpu.ofServersIn(directory).pids());
         BenchData data = new BenchData(keys, KEY_BYTES, VALUE_BYTES);
         console.say("loading " + keys + " keys");
-        DataLoad.run(client, data);
+        DataLoad.run(Target.of(client), data);
         List<AsyncCallers.Result> usual = new ArrayList<>();
         Overload overload;
         try (Connections all = Connections.open(client, clients, this::anotherClient)) {

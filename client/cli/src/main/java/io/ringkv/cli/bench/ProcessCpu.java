@@ -14,19 +14,19 @@ import java.util.stream.Stream;
  *
  * @param pids process ids of the servers
  */
-record ProcessCpu(List<Long> pids) {
+public record ProcessCpu(List<Long> pids) {
     /** Clock ticks per second in {@code /proc/PID/stat}: 100 on every Linux that Java runs on. */
     private static final double TICKS_PER_SECOND = 100.0;
 
     private static final int USER_TIME_FIELD = 11;
     private static final int SYSTEM_TIME_FIELD = 12;
 
-    ProcessCpu {
+    public ProcessCpu {
         pids = List.copyOf(pids);
     }
 
     /** Nothing to measure. */
-    static ProcessCpu none() {
+    public static ProcessCpu none() {
         return new ProcessCpu(List.of());
     }
 
@@ -42,7 +42,7 @@ record ProcessCpu(List<Long> pids) {
     }
 
     /** CPU seconds used so far by all processes together; empty without processes, or when one is gone. */
-    OptionalDouble seconds() {
+    public OptionalDouble seconds() {
         double sum = 0;
         for (long pid : pids) {
             try {

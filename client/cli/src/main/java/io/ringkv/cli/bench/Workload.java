@@ -1,7 +1,5 @@
 package io.ringkv.cli.bench;
 
-import io.ringkv.client.Bytes;
-import io.ringkv.client.RingKvClient;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
@@ -10,33 +8,28 @@ public enum Workload {
     /** Overwrites random keys. */
     PUT {
         @Override
-        CompletableFuture<?> start(RingKvClient client, BenchData data, long random) {
-            return client.put(data.key(random), data.value(random));
+        CompletableFuture<?> start(Target target, BenchData data, long random) {
+            return target.put(data.key(random), data.value(random));
         }
     },
     /** Reads random keys, linearizably. */
     GET {
         @Override
-        CompletableFuture<?> start(RingKvClient client, BenchData data, long random) {
-            Bytes key = data.key(random);
-            return client.get(key).thenAccept(result -> {
-                if (result.entry().isEmpty()) {
-                    throw new IllegalStateException("key " + key + " is missing though it was loaded");
-                }
-            });
+        CompletableFuture<?> start(Target target, BenchData data, long random) {
+            return target.get(data.key(random));
         }
     },
     /** 95 reads to 5 writes. */
     MIX {
         @Override
-        CompletableFuture<?> start(RingKvClient client, BenchData data, long random) {
+        CompletableFuture<?> start(Target target, BenchData data, long random) {
             boolean write = Long.remainderUnsigned(Long.rotateLeft(random, 17), 100) < 5;
-            return (write ? PUT : GET).start(client, data, random);
+            return (write ? PUT : GET).start(target, data, random);
         }
     };
 
     /** Begins one operation. */
-    abstract CompletableFuture<?> start(RingKvClient client, BenchData data, long random);
+    abstract CompletableFuture<?> start(Target target, BenchData data, long random);
 
     @Override
     public String toString() {

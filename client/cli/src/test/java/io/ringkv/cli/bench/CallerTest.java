@@ -29,7 +29,7 @@ final class CallerTest {
         AtomicInteger asked = new AtomicInteger();
         Tally tally = new Tally();
         Caller caller = new Caller(
-                full,
+                Target.of(full),
                 new BenchData(10, 16, 8),
                 Workload.PUT,
                 tally,
