@@ -1,0 +1,84 @@
+package io.ringkv.bench;
+
+import com.alipay.sofa.jraft.JRaftUtils;
+import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.rhea.client.DefaultRheaKVStore;
+import com.alipay.sofa.jraft.rhea.options.PlacementDriverOptions;
+import com.alipay.sofa.jraft.rhea.options.RegionEngineOptions;
+import com.alipay.sofa.jraft.rhea.options.RegionRouteTableOptions;
+import com.alipay.sofa.jraft.rhea.options.RheaKVStoreOptions;
+import com.alipay.sofa.jraft.rhea.options.RocksDBOptions;
+import com.alipay.sofa.jraft.rhea.options.StoreEngineOptions;
+import io.ringkv.cli.bench.BenchData;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Runs one RheaKV server, which ships as a library only. It has fixed regions, shared timers and otherwise the default
+ * settings: the Raft log is synced before the acknowledgement, and the state is in RocksDB.
+ */
+public final class RheaKvServer {
+    private RheaKvServer() {}
+
+    /** Arguments: own address, the addresses of all servers, data directory, number of regions, number of keys. */
+    public static void main(String[] args) throws InterruptedException {
+        List<RegionEngineOptions> engines = new ArrayList<>();
+        for (RegionRouteTableOptions region : regions(Integer.parseInt(args[3]), Integer.parseInt(args[4]))) {
+            RegionEngineOptions engine = new RegionEngineOptions();
+            engine.setRegionId(region.getRegionId());
+            engine.setStartKey(region.getStartKey());
+            engine.setEndKey(region.getEndKey());
+            engines.add(engine);
+        }
+        RocksDBOptions state = new RocksDBOptions();
+        state.setDbPath(args[2] + "/state");
+        // By default each region has four timer threads that wake every millisecond, even when it is idle.
+        NodeOptions nodes = new NodeOptions();
+        nodes.setSharedElectionTimer(true);
+        nodes.setSharedVoteTimer(true);
+        nodes.setSharedStepDownTimer(true);
+        nodes.setSharedSnapshotTimer(true);
+        nodes.setSharedTimerPool(true);
+        StoreEngineOptions store = new StoreEngineOptions();
+        store.setCommonNodeOptions(nodes);
+        store.setServerAddress(JRaftUtils.getEndPoint(args[0]));
+        store.setRaftDataPath(args[2] + "/raft");
+        store.setRocksDBOptions(state);
+        store.setRegionEngineOptionsList(engines);
+        RheaKVStoreOptions options = clusterOptions(args[1]);
+        options.setStoreEngineOptions(store);
+        if (!new DefaultRheaKVStore().init(options)) {
+            System.exit(1);
+        }
+        Thread.currentThread().join();
+    }
+
+    /** The options that servers and clients share: a cluster without a placement driver. */
+    static RheaKVStoreOptions clusterOptions(String servers) {
+        PlacementDriverOptions placement = new PlacementDriverOptions();
+        placement.setFake(true);
+        RheaKVStoreOptions options = new RheaKVStoreOptions();
+        options.setClusterName("bench");
+        options.setInitialServerList(servers);
+        options.setPlacementDriverOptions(placement);
+        return options;
+    }
+
+    /** Key ranges that hold equal shares of the benchmark's keys. */
+    static List<RegionRouteTableOptions> regions(int count, int keys) {
+        BenchData data = LoadGenerator.data(keys);
+        List<RegionRouteTableOptions> regions = new ArrayList<>();
+        for (long i = 0; i < count; i++) {
+            RegionRouteTableOptions region = new RegionRouteTableOptions();
+            region.setRegionId(i + 1);
+            if (i > 0) {
+                region.setStartKey(data.keyNumber(keys * i / count).toUtf8());
+            }
+            if (i + 1 < count) {
+                region.setEndKey(data.keyNumber(keys * (i + 1) / count).toUtf8());
+            }
+            regions.add(region);
+        }
+        return regions;
+    }
+}
