@@ -52,7 +52,10 @@ public final class Report {
         add(lines, "Operations per second: median (lowest-highest round)", figures(Sample::operationsPerSecond, 0));
         add(lines, "p99 latency in ms", figures(Sample::p99Millis, 2));
         add(lines, "Ratios, each taken within one round", ratios());
-        add(lines, "Startup (" + Column.STARTUP + ") as a share of the warm throughput", startup());
+        add(
+                lines,
+                "Seconds 20 to 30 (earlier if the warm-up is under 60 s) against warm: " + Column.STARTUP,
+                startup());
         add(lines, "Failed operations, and the cores that the idle systems used meanwhile", disturbances());
         return String.join("\n", lines);
     }
@@ -102,18 +105,15 @@ public final class Report {
     }
 
     private Table startup() {
-        Table table = new Table("SYSTEM", "SECONDS", "OPS/S", "SHARE", "TARGET", "RESULT");
+        Table table = new Table("SYSTEM", "OPS/S", "SHARE", "TARGET", "RESULT");
         for (Sample sample : samples) {
             if (sample.round().equals(Sample.STARTUP)) {
                 Spread share = Spread.of(rounds(sample.system(), sample.column()).stream()
                         .mapToDouble(warm -> sample.operationsPerSecond() / warm.operationsPerSecond()));
                 Goal goal = new Goal("", "", sample.column(), Goal.Kind.THROUGHPUT_AT_LEAST, Goal.STARTUP_SHARE);
                 boolean hasGoal = sample.system().equals("ringkv-6");
-                // The window is the last third of the time since the start.
-                long end = Math.round(3 * sample.seconds());
                 table.row(
                         name(sample.system()),
-                        Math.round(end * 2 / 3.0) + " to " + end,
                         Math.round(sample.operationsPerSecond()),
                         share.format(2),
                         hasGoal ? goal.condition() : "",

@@ -45,7 +45,7 @@ final class ReportTest {
         addRounds("ringkv-6", 100);
 
         assertThat(text())
-                .contains("20 to 30 60 0.60 (0.60-0.60) ops/s >= 0.5 met", "RingKV, 6 shards 7 0 ")
+                .contains("6 shards 60 0.60 (0.60-0.60) ops/s >= 0.5 met", "RingKV, 6 shards 7 0 ")
                 .doesNotContain("Ratios", "(60-");
     }
 
