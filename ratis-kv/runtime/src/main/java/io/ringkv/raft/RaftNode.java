@@ -1,8 +1,12 @@
 package io.ringkv.raft;
 
+import io.grpc.ServerServiceDefinition;
+import io.netty.channel.EventLoopGroup;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.replication.ReplicationService;
+import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.snapshot.TransferRate;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
@@ -56,6 +60,7 @@ public final class RaftNode implements AutoCloseable {
     private final RaftServer server;
     private final TransferRate rate;
     private final RaftRpcInterceptor interceptor;
+    private final Replicator replicator;
     private final RaftSettingsView settings;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
@@ -64,15 +69,22 @@ public final class RaftNode implements AutoCloseable {
 
     private record RaftSettingsView(Path storageDirectory, int proposalByteLimit) {}
 
-    private RaftNode(RaftServer server, RatisSettings settings, TransferRate rate, RaftRpcInterceptor interceptor) {
+    private RaftNode(
+            RaftServer server,
+            RatisSettings settings,
+            TransferRate rate,
+            RaftRpcInterceptor interceptor,
+            Replicator replicator) {
         this.server = server;
         this.rate = rate;
         this.interceptor = interceptor;
+        this.replicator = replicator;
         this.settings = new RaftSettingsView(settings.storageDirectory(), settings.proposalByteLimit());
         this.watchdog = new RaftWatchdog(
                 RaftIds.member(server.getId()),
                 divisions.values(),
                 server.getServerRpc(),
+                replicator,
                 settings.electionTimeoutMaxMillis(),
                 RaftWatchdog.DISK_TIMEOUT_MILLIS);
     }
@@ -95,10 +107,11 @@ public final class RaftNode implements AutoCloseable {
                 settings.storageDirectory().resolve(NOTHING_HERE).toString());
         TransferRate rate = settings.newSnapshotRate();
         RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
+        Replicator replicator = new Replicator(settings.electionTimeoutMinMillis());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))
                 .setProperties(properties)
-                .setParameters(PacedGrpc.parameters(rate, interceptor))
+                .setParameters(PacedGrpc.parameters(rate, interceptor, replicator))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setStateMachineRegistry(group -> {
                     LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));
@@ -118,7 +131,7 @@ public final class RaftNode implements AutoCloseable {
         properties.set(
                 RaftServerConfigKeys.STORAGE_DIR_KEY,
                 settings.storageDirectory().toString());
-        return new RaftNode(server, settings, rate, interceptor);
+        return new RaftNode(server, settings, rate, interceptor, replicator);
     }
 
     /**
@@ -158,6 +171,16 @@ public final class RaftNode implements AutoCloseable {
     /** Whether the server runs; false indefinitely once it has been closed, by us or by Ratis itself. */
     public boolean isRunning() {
         return server.getLifeCycleState() == LifeCycle.State.RUNNING;
+    }
+
+    /** The leader's side of the replication streams, which the owner of this node may start. */
+    public Replicator replicator() {
+        return replicator;
+    }
+
+    /** The follower's side of the replication streams, for a listener on these loops. */
+    public ServerServiceDefinition replicationService(EventLoopGroup loops) {
+        return new ReplicationService(server, interceptor, loops).bindService();
     }
 
     /** Bytes of snapshots that were sent so far, to all others together. */
@@ -350,6 +373,8 @@ public final class RaftNode implements AutoCloseable {
             server.close();
         } catch (IOException e) {
             throw new RingKvException(ErrorCode.INTERNAL, "The Raft server did not shut down cleanly.", e);
+        } finally {
+            replicator.close();
         }
         divisions.clear();
         interceptor.releaseAll();

@@ -1,13 +1,14 @@
 package io.ringkv.raft.workaround;
 
 import io.ringkv.raft.RatisStateMachine;
+import io.ringkv.raft.replication.HandoverAppender;
+import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.snapshot.TransferRate;
 import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.grpc.server.GrpcLogAppender;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -31,6 +32,7 @@ import org.apache.ratis.statemachine.SnapshotInfo;
  */
 public final class PacedGrpc implements RpcType {
     private static final String RATE = "ringkv.snapshot.transfer-rate";
+    private static final String REPLICATOR = "ringkv.replicator";
 
     /** Made by Ratis. */
     public PacedGrpc() {}
@@ -46,28 +48,31 @@ public final class PacedGrpc implements RpcType {
     }
 
     /** Creates the parameters for a server that uses this transport, with the given rate limit and interceptor. */
-    public static Parameters parameters(TransferRate rate, RaftRpcInterceptor interceptor) {
+    public static Parameters parameters(TransferRate rate, RaftRpcInterceptor interceptor, Replicator replicator) {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, (builder, types) -> builder.intercept(interceptor));
         parameters.put(RATE, rate, TransferRate.class);
+        parameters.put(REPLICATOR, replicator, Replicator.class);
         return parameters;
     }
 
     private static final class Factory extends GrpcFactory {
         private final TransferRate rate;
+        private final Replicator replicator;
 
         Factory(Parameters parameters, TransferRate rate) {
             super(parameters);
             this.rate = rate;
+            this.replicator = parameters.getNonNull(REPLICATOR, Replicator.class);
         }
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            return new Appender(server, state, follower, rate);
+            return replicator.newAppender(server, state, follower, () -> new Appender(server, state, follower, rate));
         }
     }
 
-    private static final class Appender extends GrpcLogAppender {
+    private static final class Appender extends HandoverAppender {
         private static final long LOST_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
         private final TransferRate rate;

@@ -3,6 +3,8 @@ package io.ringkv.raft.workaround;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.storage.AckState;
 import io.ringkv.raft.storage.AckStateFile;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
@@ -28,6 +30,7 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.apache.ratis.util.function.CheckedFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -114,6 +117,39 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     public @Nullable AckStateFile file(RaftGroupId group) {
         InterceptedGroup tracked = groups.get(group.toByteString());
         return tracked == null ? null : tracked.file;
+    }
+
+    /** The same for the id as it stands in a request. */
+    public boolean isTracked(ByteString group) {
+        return groups.containsKey(group);
+    }
+
+    /**
+     * Applies the same rules to a request that did not come through the Raft port. Never waits for the group.
+     *
+     * @param ratis passes the checked request to Ratis
+     * @return the reply, already recorded
+     * @throws IOException if the request is refused
+     */
+    public CompletableFuture<AppendEntriesReplyProto> append(
+            AppendEntriesRequestProto request,
+            CheckedFunction<AppendEntriesRequestProto, CompletableFuture<AppendEntriesReplyProto>, IOException> ratis)
+            throws IOException {
+        InterceptedGroup tracked = of(request.getServerRequest());
+        String refusal = new CallAdmission(self, this::of).refusalOf(request);
+        if (refusal != null || tracked == null) {
+            throw new IOException(refusal == null ? "the group is not open" : refusal);
+        }
+        onAppendRequest(request);
+        // For heartbeats too: the holder of this lock may hold the division's monitor over a disk write.
+        if (!tracked.requestLock.tryLock()) {
+            throw new IOException("the group is handling a vote, a snapshot or another append");
+        }
+        try {
+            return ratis.apply(LeaderCommit.withCappedCommit(request)).thenApply(this::checkAndRecord);
+        } finally {
+            tracked.requestLock.unlock();
+        }
     }
 
     @Override

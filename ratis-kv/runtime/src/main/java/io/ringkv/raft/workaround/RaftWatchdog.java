@@ -4,6 +4,7 @@ import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftIds;
+import io.ringkv.raft.replication.Replicator;
 import java.io.IOException;
 import java.net.Socket;
 import java.util.Collection;
@@ -77,6 +78,7 @@ public final class RaftWatchdog implements AutoCloseable {
     private final long self;
     private final Collection<RaftDivision> divisions;
     private final RaftServerRpc rpc;
+    private final Replicator replicator;
     private final long silenceTimeoutMillis;
     private final long diskTimeoutMillis;
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(RaftWatchdog::newThread);
@@ -131,11 +133,13 @@ public final class RaftWatchdog implements AutoCloseable {
             long self,
             Collection<RaftDivision> divisions,
             RaftServerRpc rpc,
+            Replicator replicator,
             long electionTimeoutMillis,
             long diskTimeoutMillis) {
         this.self = self;
         this.divisions = divisions;
         this.rpc = rpc;
+        this.replicator = replicator;
         this.silenceTimeoutMillis = Math.max(SILENCE_TIMEOUT_MILLIS, 2 * electionTimeoutMillis);
         this.diskTimeoutMillis = diskTimeoutMillis;
         var unused = timer.scheduleWithFixedDelay(this::checkSafely, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
@@ -177,7 +181,9 @@ public final class RaftWatchdog implements AutoCloseable {
                 }
             }
             if (state.leader() || before.withoutLeader * CHECK_MILLIS >= silenceTimeoutMillis) {
-                division.members().forEach(member -> missed.put(member.id(), member.address()));
+                division.members().stream()
+                        .filter(member -> !isStreamed(division, member.id()))
+                        .forEach(member -> missed.put(member.id(), member.address()));
             }
         }
         missed.remove(self);
@@ -196,6 +202,11 @@ public final class RaftWatchdog implements AutoCloseable {
         });
     }
 
+    /** A follower on a replication stream tells nothing about Ratis' connections. */
+    private boolean isStreamed(RaftDivision division, long member) {
+        return replicator.isStreaming(RaftIds.group(division.group()), member);
+    }
+
     /** Counts checks instead of elapsed time, so that a pause of this process is not mistaken for a hung disk. */
     private void checkDisk(RaftDivision division, WriteProgress writes) {
         long flushed = division.ratis().getRaftLog().getFlushIndex();
@@ -212,16 +223,18 @@ public final class RaftWatchdog implements AutoCloseable {
                 && (renewed == null || System.nanoTime() - renewed >= NEXT_TRY_NANOS);
     }
 
-    private static void checkLeader(
-            RaftDivision division, DivisionState state, DivisionHistory before, Followers seen) {
+    private void checkLeader(RaftDivision division, DivisionState state, DivisionHistory before, Followers seen) {
         RaftLog log = division.ratis().getRaftLog();
         List<FollowerProgress> followers = division.followers();
         Map<Long, Long> matches = new HashMap<>();
         Set<Long> receivers = before.receivers.check(log.getStartIndex(), followers);
         for (FollowerProgress follower : followers) {
             boolean getsSnapshot = receivers.contains(follower.id());
-            seen.silentMillis.merge(follower.id(), getsSnapshot ? 0 : follower.silentMillis(), Math::min);
             matches.put(follower.id(), follower.matchIndex());
+            if (isStreamed(division, follower.id())) {
+                continue;
+            }
+            seen.silentMillis.merge(follower.id(), getsSnapshot ? 0 : follower.silentMillis(), Math::min);
             if (follower.silentMillis() >= PRESUMED_CLOSED_MILLIS) {
                 seen.closed.add(follower.id());
             }

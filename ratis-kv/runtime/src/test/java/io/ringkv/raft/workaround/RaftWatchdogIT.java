@@ -81,7 +81,12 @@ class RaftWatchdogIT {
         ListMachine machine = ListMachine.of(division);
         machine.hanging = new CountDownLatch(1);
         try (RaftWatchdog unused = new RaftWatchdog(
-                hanging, List.of(division), division.ratis().getRaftServer().getServerRpc(), 1_000, 1_500)) {
+                hanging,
+                List.of(division),
+                division.ratis().getRaftServer().getServerRpc(),
+                nodes.node(hanging).replicator(),
+                1_000,
+                1_500)) {
             nodes.write(group, "a");
             assertThat(get(machine.logFailure)).hasMessageContaining("the disk hangs: entry 1 was not fsynced");
         } finally {

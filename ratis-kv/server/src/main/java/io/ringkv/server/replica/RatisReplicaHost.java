@@ -212,6 +212,11 @@ public final class RatisReplicaHost implements ReplicaHost {
         }
     }
 
+    /** The Raft server of all replicas. */
+    public RaftNode node() {
+        return node;
+    }
+
     /** The port that other servers reach this one's Raft on. */
     public int port() {
         return node.port();

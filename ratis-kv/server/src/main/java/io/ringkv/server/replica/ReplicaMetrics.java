@@ -2,8 +2,10 @@ package io.ringkv.server.replica;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.raft.RaftNode;
+import io.ringkv.raft.replication.Replicator;
 
 /** Counters of replica events on this server. There are no per-shard series. */
 public final class ReplicaMetrics {
@@ -33,6 +35,12 @@ public final class ReplicaMetrics {
 
     /** Registers the node's snapshot traffic. The node must stay reachable for as long as the registry is in use. */
     void watch(RaftNode node) {
+        Gauge.builder("ringkv_replication_streamed_followers", node.replicator(), Replicator::streamedFollowers)
+                .description("Followers of the shards led here that are on a replication stream")
+                .register(registry);
+        FunctionCounter.builder("ringkv_replication_fallbacks_total", node.replicator(), Replicator::fallbacks)
+                .description("Times that a follower left a replication stream for the Raft port")
+                .register(registry);
         var unused = FunctionCounter.builder("ringkv_snapshot_sent_bytes_total", node, RaftNode::snapshotBytesSent)
                 .description("Snapshot bytes sent to replicas that are catching up")
                 .register(registry);

@@ -1,0 +1,89 @@
+package io.ringkv.raft.replication;
+
+import java.io.IOException;
+import java.util.Objects;
+import org.apache.ratis.grpc.server.GrpcLogAppender;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.util.Timestamp;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Ratis' gRPC appender, which ends its thread and hands its follower over to the stream once it is up to date. */
+public abstract class HandoverAppender extends GrpcLogAppender {
+    private static final Logger LOG = LoggerFactory.getLogger(HandoverAppender.class);
+
+    /** A follower that lacks more entries is still catching up, which may read the leader's disk. */
+    private static final int LAG_ENTRIES_MAX = 16;
+
+    private final Timestamp created = Timestamp.currentTime();
+    private volatile @Nullable SwitchingAppender owner;
+    private volatile boolean handingOver;
+
+    protected HandoverAppender(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+        super(division, leader, follower);
+    }
+
+    final void startFor(SwitchingAppender switching) {
+        owner = switching;
+        start();
+    }
+
+    @Override
+    public final void run() {
+        SwitchingAppender switching = Objects.requireNonNull(owner, "owner");
+        try {
+            super.run();
+        } catch (IOException | RuntimeException | Error e) {
+            // Ratis would restart this appender, but its list of appenders holds the owner.
+            if (!handingOver && switching.isRunning()) {
+                LOG.warn("event=appender-failed follower={}", getFollower().getName(), e);
+                getLeaderState().restart(switching);
+            }
+        }
+        if (handingOver) {
+            switching.takeOver();
+        }
+    }
+
+    @Override
+    public final boolean isRunning() {
+        return !handingOver && super.isRunning();
+    }
+
+    /** Only the appender's thread calls this, between two requests, so nothing is sent after the decision. */
+    @Override
+    public boolean shouldSendAppendEntries() {
+        SwitchingAppender switching = owner;
+        if (!handingOver && switching != null && switching.mayStream() && isUpToDate(switching.term())) {
+            handingOver = true;
+        }
+        return !handingOver && super.shouldSendAppendEntries();
+    }
+
+    @Override
+    public final long getWaitTimeMs() {
+        long millis = super.getWaitTimeMs();
+        return handingOver ? 0 : millis;
+    }
+
+    /** Whether the follower has answered this appender, and has acknowledged all that was sent, in this term. */
+    private boolean isUpToDate(long term) {
+        FollowerInfo follower = getFollower();
+        long match = follower.getMatchIndex();
+        if (hasPendingDataRequests()
+                || follower.getNextIndex() != match + 1
+                || getRaftLog().getNextIndex() - match > LAG_ENTRIES_MAX
+                || getLeaderState().isFollowerBootstrapping(follower)
+                || follower.getLastRespondedAppendEntriesSendTime().compareTo(created) < 0
+                || follower.getLastRpcResponseTime().elapsedTimeMs()
+                        > getServer().properties().minRpcTimeoutMs()) {
+            return false;
+        }
+        TermIndex matched = getRaftLog().getTermIndex(match);
+        return matched != null && matched.getTerm() == term;
+    }
+}

@@ -1,0 +1,139 @@
+package io.ringkv.raft.replication;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.ringkv.raft.RaftIds;
+import io.ringkv.raft.proto.ReplicationFrame;
+import io.ringkv.raft.proto.ReplicationGrpc;
+import io.ringkv.raft.proto.ReplicationMessage;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The leader's end of the stream to one other server, for the life of one connection. Confined to its loop. */
+final class PeerStream implements StreamObserver<ReplicationFrame> {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerStream.class);
+
+    /** Bounds what gRPC buffers here, and what waits for the disk on the other server. */
+    private static final long UNACKNOWLEDGED_BYTES_MAX = 8L << 20;
+
+    final long peer;
+
+    /** By the number of their sequence. */
+    final Map<Long, StreamedFollower> followers = new LinkedHashMap<>();
+
+    private final Replicator replicator;
+    private final ManagedChannel channel;
+    private final Executor loop;
+    private final FrameWriter writer;
+    private final StreamObserver<ReplicationFrame> requests;
+    private volatile boolean connected;
+    private boolean closed;
+    private long lastEventNanos = System.nanoTime();
+    private long unacknowledgedBytes;
+
+    PeerStream(Replicator replicator, long peer, ManagedChannel channel, Executor loop) {
+        this.replicator = replicator;
+        this.peer = peer;
+        this.channel = channel;
+        this.loop = loop;
+        this.writer = new FrameWriter(loop, this::write);
+        this.requests = ReplicationGrpc.newStub(channel).replicate(this);
+    }
+
+    /** Whether the other server has accepted the stream, and it is still open. May be called on any thread. */
+    boolean isConnected() {
+        return connected;
+    }
+
+    boolean isClosed() {
+        return closed;
+    }
+
+    /** Time since the stream was opened, received a frame, or was closed. */
+    long quietNanos(long now) {
+        return now - lastEventNanos;
+    }
+
+    /** Whether one of its followers has made no progress for this long. */
+    boolean isStalled(long nanos, long now) {
+        return followers.values().stream().anyMatch(follower -> follower.stalledNanos(now) > nanos);
+    }
+
+    void send(long sequence, AppendEntriesRequestProto request) {
+        writer.add(ReplicationMessage.newBuilder()
+                .setSequence(sequence)
+                .setRequest(UnsafeByteOperations.unsafeWrap(request.toByteArray())));
+    }
+
+    private void write(ReplicationFrame frame) {
+        if (connected) {
+            requests.onNext(frame);
+        }
+    }
+
+    void countUnacknowledged(int bytes) {
+        unacknowledgedBytes += bytes;
+    }
+
+    boolean isFull() {
+        return unacknowledgedBytes > UNACKNOWLEDGED_BYTES_MAX;
+    }
+
+    @Override
+    public void onNext(ReplicationFrame frame) {
+        // gRPC may deliver a call's first events on the thread that resolved the address.
+        if (!replicator.isOnLoop()) {
+            loop.execute(() -> onNext(frame));
+            return;
+        }
+        if (closed) {
+            return;
+        }
+        long now = System.nanoTime();
+        lastEventNanos = now;
+        if (!connected) {
+            connected = true;
+            LOG.info("event=replication-stream-opened member={}", RaftIds.text(peer));
+        }
+        for (ReplicationMessage message : frame.getMessagesList()) {
+            // A follower that has left the stream is not found: its new sequence, if any, has another number.
+            StreamedFollower follower = followers.get(message.getSequence());
+            if (follower != null && message.hasAck()) {
+                replicator.attempt(follower, () -> follower.acknowledged(message.getAck(), now));
+            } else if (follower != null) {
+                replicator.fallBack(follower, message.getRefusal());
+            }
+        }
+    }
+
+    @Override
+    public void onError(Throwable cause) {
+        loop.execute(() -> close(String.valueOf(cause.getMessage())));
+    }
+
+    @Override
+    public void onCompleted() {
+        loop.execute(() -> close("the other server ended it"));
+    }
+
+    /** Closes the connection; its followers fall back to Ratis' transport. */
+    void close(String reason) {
+        if (closed) {
+            return;
+        }
+        if (connected) {
+            LOG.info("event=replication-stream-closed member={} reason=\"{}\"", RaftIds.text(peer), reason);
+        }
+        closed = true;
+        connected = false;
+        lastEventNanos = System.nanoTime();
+        channel.shutdownNow();
+        List.copyOf(followers.values()).forEach(follower -> replicator.fallBack(follower, reason));
+    }
+}

@@ -1,0 +1,263 @@
+package io.ringkv.raft.replication;
+
+import io.grpc.ManagedChannel;
+import io.netty.channel.EventLoop;
+import io.ringkv.raft.RaftIds;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Future;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.apache.ratis.protocol.RaftGroupId;
+import org.apache.ratis.server.RaftServer;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.leader.LeaderState;
+import org.apache.ratis.server.leader.LogAppender;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's side of all replication streams of one server: opens them, moves followers on and off them, and runs their
+ * timers. Until {@link #start} is called, all followers stay on Ratis' transport.
+ *
+ * <p>The public methods may be called on any thread; all state is confined to one event loop.
+ */
+public final class Replicator implements AutoCloseable {
+    /** The catch-up period grows with the number of groups, so that its fsyncs stay a small share of all. */
+    private static final long CATCH_UP_MILLIS_PER_GROUP = 5;
+
+    private static final long CATCH_UP_MILLIS_MIN = 20;
+    private static final long CATCH_UP_MILLIS_MAX = 100;
+
+    /** A follower or a connection that makes no progress for so long is given up. Also the wait before reconnecting. */
+    private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /**
+     * So often one follower per server returns to Ratis' transport for a moment. Its connections have no keep-alive, and a
+     * firewall that dropped them as idle would otherwise be noticed only during the next election.
+     */
+    private static final long REFRESH_SECONDS = 30;
+
+    /** Something that is done for a follower and may fail. */
+    @FunctionalInterface
+    interface Step {
+        void run() throws IOException;
+    }
+
+    private record Network(EventLoop loop, LongFunction<@Nullable ManagedChannel> channels) {}
+
+    private record Key(RaftGroupId group, long member) {
+        static Key of(SwitchingAppender appender) {
+            return new Key(appender.getServer().getMemberId().getGroupId(), RaftIds.member(appender.getFollowerId()));
+        }
+    }
+
+    private final long tickMillis;
+    private final Map<Long, PeerStream> streams = new ConcurrentHashMap<>();
+    private final Map<Key, StreamedFollower> followers = new ConcurrentHashMap<>();
+    private final Map<LeaderState, StreamedGroup> groups = new ConcurrentHashMap<>();
+    private final List<Future<?>> timers = new ArrayList<>();
+    private final AtomicLong fallbacks = new AtomicLong();
+    private volatile @Nullable Network network;
+    private long lastSequence;
+    private boolean catchUpScheduled;
+
+    /** @param electionTimeoutMillis the shortest election timeout; a follower gets a request within half of it */
+    public Replicator(long electionTimeoutMillis) {
+        this.tickMillis = Math.min(electionTimeoutMillis / 5, 200);
+    }
+
+    /**
+     * Starts to use streams.
+     *
+     * @param channels opens a connection on this loop to the peer port of a member; null if its address is unknown
+     */
+    public void start(EventLoop loop, LongFunction<@Nullable ManagedChannel> channels) {
+        network = new Network(loop, channels);
+        loop.execute(() -> {
+            timers.add(loop.scheduleWithFixedDelay(this::tick, tickMillis, tickMillis, TimeUnit.MILLISECONDS));
+            timers.add(loop.scheduleWithFixedDelay(this::refresh, REFRESH_SECONDS, REFRESH_SECONDS, TimeUnit.SECONDS));
+        });
+    }
+
+    /** Creates the appender for a follower, which uses appenders from the supplier whenever it cannot stream. */
+    public LogAppender newAppender(
+            RaftServer.Division division, LeaderState leader, FollowerInfo follower, Supplier<HandoverAppender> grpc) {
+        return new SwitchingAppender(division, leader, follower, this, grpc);
+    }
+
+    /** Whether this server leads the group and replicates to the member over a stream. */
+    public boolean isStreaming(RaftGroupId group, long member) {
+        return followers.containsKey(new Key(group, member));
+    }
+
+    /** The number of followers, over all groups, that are on a stream. */
+    public int streamedFollowers() {
+        return followers.size();
+    }
+
+    /** How often a follower has returned to Ratis' transport. */
+    public long fallbacks() {
+        return fallbacks.get();
+    }
+
+    /** Runs a task on the loop, unless the replicator is not running. */
+    void execute(Runnable task) {
+        Network running = network;
+        try {
+            if (running != null) {
+                running.loop().execute(task);
+            }
+        } catch (RejectedExecutionException loopHasEnded) {
+            network = null;
+        }
+    }
+
+    boolean isOnLoop() {
+        Network running = network;
+        return running != null && running.loop().inEventLoop();
+    }
+
+    /** Whether there is a stream to the member. Has one opened if there is none. May be called on any thread. */
+    boolean isConnectedTo(long member) {
+        PeerStream stream = streams.get(member);
+        if (stream == null) {
+            execute(() -> connect(member));
+        }
+        return stream != null && stream.isConnected();
+    }
+
+    private void connect(long member) {
+        Network running = network;
+        ManagedChannel channel = running == null || streams.containsKey(member)
+                ? null
+                : running.channels().apply(member);
+        if (running != null && channel != null) {
+            streams.put(member, new PeerStream(this, member, channel, this::execute));
+        }
+    }
+
+    /** Puts a follower on the stream whose gRPC appender has ended. */
+    void add(SwitchingAppender appender) {
+        Key key = Key.of(appender);
+        PeerStream stream = streams.get(key.member());
+        if (stream == null || !stream.isConnected() || !appender.isRunning() || followers.containsKey(key)) {
+            appender.fallBack("the stream is not available");
+            return;
+        }
+        StreamedGroup group = groups.computeIfAbsent(
+                appender.getLeaderState(), first -> new StreamedGroup(this, appender.getServer()));
+        long now = System.nanoTime();
+        StreamedFollower follower = new StreamedFollower(appender, group, stream, ++lastSequence, now);
+        followers.put(key, follower);
+        stream.followers.put(follower.sequence, follower);
+        group.add(follower);
+        appender.streamIn(group);
+        attempt(follower, () -> follower.sendHeartbeat(0, now));
+        group.sendNewEntries();
+    }
+
+    /** Takes a follower off its stream. Returns whether it was on one. */
+    @SuppressWarnings("ReferenceEquality") // the appender of a later term has the same key
+    boolean remove(SwitchingAppender appender) {
+        Key key = Key.of(appender);
+        StreamedFollower follower = followers.get(key);
+        if (follower == null || follower.appender != appender) {
+            return false;
+        }
+        followers.remove(key);
+        follower.leaveStream();
+        follower.group.followers().remove(follower);
+        if (follower.group.followers().isEmpty()) {
+            groups.remove(appender.getLeaderState());
+        }
+        return true;
+    }
+
+    void fallBack(StreamedFollower follower, String reason) {
+        if (remove(follower.appender)) {
+            fallbacks.incrementAndGet();
+            // Another follower may be needed for a majority now.
+            execute(follower.group::sendNewEntries);
+            follower.appender.fallBack(reason);
+        }
+    }
+
+    /** Runs a step, and lets the follower fall back if it fails. Returns whether it succeeded. */
+    boolean attempt(StreamedFollower follower, Step step) {
+        try {
+            step.run();
+            return true;
+        } catch (IOException | RuntimeException e) {
+            fallBack(follower, e.toString());
+            return false;
+        }
+    }
+
+    void scheduleCatchUp() {
+        Network running = network;
+        if (running != null && !catchUpScheduled) {
+            catchUpScheduled = true;
+            long millis = Math.max(
+                    CATCH_UP_MILLIS_MIN, Math.min(CATCH_UP_MILLIS_MAX, CATCH_UP_MILLIS_PER_GROUP * groups.size()));
+            var unused = running.loop().schedule(() -> catchUp(millis), millis, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void catchUp(long periodMillis) {
+        catchUpScheduled = false;
+        long now = System.nanoTime();
+        for (StreamedGroup group : groups.values()) {
+            if (group.catchUp(TimeUnit.MILLISECONDS.toNanos(periodMillis), now)) {
+                scheduleCatchUp();
+            }
+        }
+    }
+
+    /** Sends heartbeats, those of all groups in one frame, and gives up followers and connections that have stalled. */
+    private void tick() {
+        long now = System.nanoTime();
+        for (PeerStream stream : List.copyOf(streams.values())) {
+            if (stream.quietNanos(now) <= TIMEOUT_NANOS) {
+                continue;
+            }
+            if (stream.isClosed()) {
+                streams.remove(stream.peer);
+            } else if (!stream.isConnected() || stream.isStalled(TIMEOUT_NANOS, now)) {
+                stream.close("no reply for 1 s");
+            }
+        }
+        long quietNanos = TimeUnit.MILLISECONDS.toNanos(tickMillis) * 3 / 2;
+        for (StreamedFollower follower : followers.values()) {
+            attempt(follower, () -> {
+                if (follower.stalledNanos(now) > TIMEOUT_NANOS) {
+                    throw new IOException("no progress for 1 s");
+                }
+                follower.sendHeartbeat(quietNanos, now);
+                follower.appender.getLeaderState().checkHealth(follower.appender.getFollower());
+            });
+        }
+    }
+
+    private void refresh() {
+        streams.values()
+                .forEach(stream -> stream.followers.values().stream()
+                        .findFirst()
+                        .ifPresent(follower -> fallBack(follower, "to keep the Raft connection in use")));
+    }
+
+    /** Closes all streams. To be called after the Raft server has been closed. */
+    @Override
+    public void close() {
+        execute(() -> {
+            network = null;
+            timers.forEach(timer -> timer.cancel(false));
+            streams.values().forEach(stream -> stream.close("this server is shutting down"));
+        });
+    }
+}

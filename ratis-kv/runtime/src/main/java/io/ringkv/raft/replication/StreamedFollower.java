@@ -1,0 +1,143 @@
+package io.ringkv.raft.replication;
+
+import io.ringkv.raft.proto.AppendAck;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.protocol.TermIndex;
+
+/** The leader's side of one follower of one group while it is on a stream. Confined to the replicator's loop. */
+final class StreamedFollower {
+    /**
+     * The most bytes of an entry, and roughly of a request. Heartbeats of all groups wait behind it; a larger entry goes
+     * to the Raft port, where heartbeats have a connection of their own.
+     */
+    static final int ENTRY_BYTES_MAX = 256 * 1024;
+
+    /** With the bound on a stream's bytes, this keeps the follower's log queue from filling and blocking its loop. */
+    private static final int UNACKNOWLEDGED_ENTRIES_MAX = 1_024;
+
+    /** Entries that were sent in one request. */
+    private record Request(long lastIndex, int bytes, long sentNanos) {}
+
+    final SwitchingAppender appender;
+    final StreamedGroup group;
+    final PeerStream stream;
+    final long sequence;
+
+    private final FollowerInfo info;
+    private final Deque<Request> unacknowledged = new ArrayDeque<>();
+    private long next;
+    private long sentNanos;
+    private long answeredNanos;
+
+    StreamedFollower(SwitchingAppender appender, StreamedGroup group, PeerStream stream, long sequence, long now) {
+        this.appender = appender;
+        this.group = group;
+        this.stream = stream;
+        this.sequence = sequence;
+        this.info = appender.getFollower();
+        this.next = info.getMatchIndex() + 1;
+        this.sentNanos = now;
+        this.answeredNanos = now;
+    }
+
+    /**
+     * Sends the entries below an index.
+     *
+     * @throws IOException if the follower must leave the stream
+     */
+    void sendEntries(long end, long now) throws IOException {
+        while (next < end) {
+            if (end - info.getMatchIndex() > UNACKNOWLEDGED_ENTRIES_MAX || stream.isFull()) {
+                throw new IOException("too much is unacknowledged");
+            }
+            List<LogEntryProto> entries = new ArrayList<>(1);
+            int bytes = 0;
+            while (next + entries.size() < end && bytes < ENTRY_BYTES_MAX) {
+                LogEntryProto entry = appender.getRaftLog().get(next + entries.size());
+                // An entry of this term also proves that no later leader has rewritten the log meanwhile.
+                if (entry == null || entry.getTerm() != appender.term()) {
+                    throw new IOException("the log has no entry of this term at " + (next + entries.size()));
+                }
+                if (entry.getSerializedSize() > ENTRY_BYTES_MAX) {
+                    throw new IOException("a large entry");
+                }
+                bytes += entry.getSerializedSize();
+                entries.add(entry);
+            }
+            send(entries, now);
+            next += entries.size();
+            unacknowledged.add(new Request(next - 1, bytes, now));
+            stream.countUnacknowledged(bytes);
+            info.updateNextIndex(next);
+        }
+    }
+
+    /** Sends a heartbeat unless a request went out within this time. */
+    void sendHeartbeat(long quietNanos, long now) {
+        if (now - sentNanos >= quietNanos) {
+            send(List.of(), now);
+        }
+    }
+
+    /** The stream is ordered, so every request may name the last entry that was sent as its predecessor. */
+    private void send(List<LogEntryProto> entries, long now) {
+        AppendEntriesRequestProto request = appender.getLeaderState()
+                .newAppendEntriesRequestProto(info, entries, TermIndex.valueOf(appender.term(), next - 1), 0);
+        if (request.getLeaderCommit() > group.announcedCommit()) {
+            request =
+                    request.toBuilder().setLeaderCommit(group.announcedCommit()).build();
+        }
+        stream.send(sequence, request);
+        sentNanos = now;
+        info.updateLastRpcSendTime(entries.isEmpty());
+    }
+
+    void acknowledged(AppendAck ack, long now) {
+        long match = ack.getMatchIndex();
+        if (match >= next) {
+            throw new IllegalStateException("entry " + match + " was acknowledged but not sent");
+        }
+        answeredNanos = now;
+        info.updateLastRpcResponseTime();
+        while (!unacknowledged.isEmpty() && unacknowledged.getFirst().lastIndex() <= match) {
+            stream.countUnacknowledged(-unacknowledged.removeFirst().bytes());
+        }
+        if (info.updateMatchIndex(match)) {
+            appender.getLeaderState().onFollowerSuccessAppendEntries(info);
+        }
+        appender.getLeaderState().onFollowerCommitIndex(info, ack.getCommitIndex());
+    }
+
+    /** How long the oldest unacknowledged entry has been waiting; 0 if there is none. */
+    long ackWaitNanos(long now) {
+        return unacknowledged.isEmpty() ? 0 : now - unacknowledged.getFirst().sentNanos();
+    }
+
+    /** How long the follower has not answered, or not acknowledged an entry. */
+    long stalledNanos(long now) {
+        return Math.max(now - answeredNanos, ackWaitNanos(now));
+    }
+
+    /** Whether the follower lacks entries below this index, or does not know that they are committed. */
+    boolean isBehind(long end) {
+        return info.getMatchIndex() < end - 1 || info.getCommitIndex() < end - 1;
+    }
+
+    /** Whether only a heartbeat can tell the follower that its last entries are committed. */
+    boolean awaitsCommit() {
+        return unacknowledged.isEmpty() && info.getCommitIndex() < Math.min(next - 1, group.announcedCommit());
+    }
+
+    void leaveStream() {
+        stream.followers.remove(sequence);
+        unacknowledged.forEach(request -> stream.countUnacknowledged(-request.bytes()));
+        unacknowledged.clear();
+    }
+}

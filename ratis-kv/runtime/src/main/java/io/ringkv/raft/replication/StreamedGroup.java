@@ -1,0 +1,134 @@
+package io.ringkv.raft.replication;
+
+import io.ringkv.raft.RaftIds;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import org.apache.ratis.server.RaftConfiguration;
+import org.apache.ratis.server.RaftServer;
+
+/**
+ * Decides what to send when to the streamed followers of one group that this server leads.
+ *
+ * <p>A new entry goes at once to as many followers as a majority needs. The others get it with the next {@link #catchUp},
+ * together with later entries and for one fsync. The commit index that followers are told also advances only then, so that
+ * they apply entries in batches. A follower that is slow to acknowledge moves to the end of the order.
+ *
+ * <p>Confined to the replicator's loop, except for {@link #wake}.
+ */
+final class StreamedGroup {
+    /** How long a slow follower stays at the end of the order. */
+    private static final long DEMOTION_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private final Replicator replicator;
+    private final RaftServer.Division division;
+
+    /** Starts at the leader's successor by id, so that all groups of a leader use the same stream first. */
+    private final Comparator<StreamedFollower> usualOrder;
+
+    /** Copied on write, because a follower may leave during an iteration. */
+    private final List<StreamedFollower> followers = new CopyOnWriteArrayList<>();
+
+    private final AtomicBoolean woken = new AtomicBoolean();
+    private volatile long seenEnd;
+    private long announcedCommit;
+    private long demotedNanos;
+    private boolean demoted;
+
+    StreamedGroup(Replicator replicator, RaftServer.Division division) {
+        long self = RaftIds.member(division.getId());
+        this.replicator = replicator;
+        this.division = division;
+        this.usualOrder = Comparator.comparing(follower -> follower.stream.peer - self, Long::compareUnsigned);
+        this.announcedCommit = division.getRaftLog().getLastCommittedIndex();
+    }
+
+    List<StreamedFollower> followers() {
+        return followers;
+    }
+
+    void add(StreamedFollower follower) {
+        followers.add(follower);
+        followers.sort(usualOrder);
+    }
+
+    long announcedCommit() {
+        return announcedCommit;
+    }
+
+    /** Ratis calls this on any thread after each append, and several times when the commit index moves. */
+    void wake() {
+        if (logEnd() > seenEnd && woken.compareAndSet(false, true)) {
+            replicator.execute(this::sendNewEntries);
+        }
+    }
+
+    /** The index of the next entry; 0 once the log is closed, which is after Ratis has stopped the appenders. */
+    private long logEnd() {
+        try {
+            return division.getRaftLog().getNextIndex();
+        } catch (IllegalArgumentException | IllegalStateException closed) {
+            return 0;
+        }
+    }
+
+    void sendNewEntries() {
+        woken.set(false);
+        long end = logEnd();
+        seenEnd = end;
+        long now = System.nanoTime();
+        int missing = followersForMajority();
+        for (StreamedFollower follower : followers) {
+            if (missing > 0 && replicator.attempt(follower, () -> follower.sendEntries(end, now))) {
+                missing--;
+            }
+        }
+        replicator.scheduleCatchUp();
+    }
+
+    private int followersForMajority() {
+        RaftConfiguration configuration = division.getRaftConf();
+        return configuration.getPreviousPeers().isEmpty()
+                ? configuration.getCurrentPeers().size() / 2
+                : Integer.MAX_VALUE;
+    }
+
+    /**
+     * Sends all entries and the commit index to all followers.
+     *
+     * @param periodNanos the time between two calls
+     * @return whether another call is needed
+     */
+    boolean catchUp(long periodNanos, long now) {
+        long end = logEnd();
+        announcedCommit = division.getRaftLog().getLastCommittedIndex();
+        reorder(periodNanos, now);
+        boolean behind = false;
+        for (StreamedFollower follower : followers) {
+            behind |= replicator.attempt(follower, () -> {
+                        follower.sendEntries(end, now);
+                        if (follower.awaitsCommit()) {
+                            follower.sendHeartbeat(periodNanos / 2, now);
+                        }
+                    })
+                    && follower.isBehind(end);
+        }
+        return behind;
+    }
+
+    private void reorder(long periodNanos, long now) {
+        if (demoted && now - demotedNanos > DEMOTION_NANOS) {
+            demoted = false;
+            followers.sort(usualOrder);
+        }
+        Predicate<StreamedFollower> slow = follower -> follower.ackWaitNanos(now) > periodNanos;
+        if (followers.stream().anyMatch(slow)) {
+            demoted = true;
+            demotedNanos = now;
+            followers.sort(Comparator.comparing(slow::test));
+        }
+    }
+}

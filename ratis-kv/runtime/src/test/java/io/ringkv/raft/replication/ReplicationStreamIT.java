@@ -1,0 +1,299 @@
+package io.ringkv.raft.replication;
+
+import static io.ringkv.raft.RaftNodes.await;
+import static io.ringkv.raft.RaftNodes.bytes;
+import static io.ringkv.raft.RaftNodes.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.netty.channel.EventLoop;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.process.CloseStack;
+import io.ringkv.process.rpc.Listener;
+import io.ringkv.raft.ListMachine;
+import io.ringkv.raft.LogPosition;
+import io.ringkv.raft.RaftDivision;
+import io.ringkv.raft.RaftIds;
+import io.ringkv.raft.RaftNodes;
+import io.ringkv.raft.proto.ReplicationFrame;
+import io.ringkv.raft.proto.ReplicationGrpc;
+import io.ringkv.raft.proto.ReplicationMessage;
+import io.ringkv.rpc.support.Channels;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.LongStream;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.util.CodeInjectionForTesting;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Replication over streams keeps the invariants of its package, and falls back to Ratis' transport when it cannot. */
+class ReplicationStreamIT {
+    private static final String APPEND = "RaftServerImpl.appendEntries";
+
+    @RegisterExtension
+    private final RaftNodes nodes = new RaftNodes();
+
+    private final GroupId group = new GroupId(new UUID(7, 8));
+    private final CloseStack closing = new CloseStack();
+    private final EventLoops clientLoops = closing.add(EventLoops.start(1, "test-client"));
+    private final Map<Long, Listener> listeners = new ConcurrentHashMap<>();
+
+    private final Map<Long, HostPort> addresses = new ConcurrentHashMap<>();
+
+    @AfterEach
+    void stop() {
+        CodeInjectionForTesting.remove(APPEND);
+        nodes.stopAll();
+        closing.close();
+    }
+
+    @Test
+    void replicatesWithoutAppenderThreadsAndBringsTheLastEntryToEveryFollower() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        await(
+                "the end of the appender threads",
+                () -> Thread.getAllStackTraces().keySet().stream()
+                        .noneMatch(thread -> thread.getName().endsWith("LogAppenderDaemon")));
+
+        List<String> values = new ArrayList<>();
+        for (int i = 0; i < 50; i++) {
+            values.add("value " + i);
+            get(leader.propose(bytes("value " + i)));
+        }
+
+        awaitEverywhere(3, values);
+    }
+
+    @Test
+    void commitsNothingThatOnlyTheLeaderHasFsynced() throws IOException {
+        RaftDivision leader = streamingLeader(2);
+        long follower = 3 - nodes.idOf(leader);
+        ListMachine slow = ListMachine.of(nodes.division(follower, group));
+        slow.hanging = new CountDownLatch(1);
+        long committed = leader.state().commitIndex();
+
+        CompletableFuture<Object> write = leader.propose(bytes("a"));
+        await("the follower's disk", () -> slow.waiting.get() > 0);
+        // By then the follower has answered several heartbeats that name the entry.
+        await("the fallback", () -> replicator(leader).fallbacks() > 0);
+
+        assertThat(write).isNotDone();
+        assertThat(leader.state().commitIndex()).isEqualTo(committed);
+        slow.hanging.countDown();
+        get(write);
+    }
+
+    @Test
+    void commitsWithEitherFollowerWhileTheDiskOfTheOtherHangs() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        for (long follower : followersOf(leader)) {
+            ListMachine slow = ListMachine.of(nodes.division(follower, group));
+            slow.hanging = new CountDownLatch(1);
+            try {
+                get(leader.propose(bytes("without " + follower)));
+            } finally {
+                slow.hanging.countDown();
+            }
+            awaitStreams(leader, 2);
+        }
+
+        awaitEverywhere(3, ListMachine.of(leader).values());
+    }
+
+    @Test
+    void sendsLargeEntriesOnTheRaftPortAndReturns() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        long fallbacks = replicator(leader).fallbacks();
+        String large = "x".repeat(StreamedFollower.ENTRY_BYTES_MAX);
+
+        get(leader.propose(bytes(large)));
+
+        assertThat(replicator(leader).fallbacks()).isGreaterThan(fallbacks);
+        awaitStreams(leader, 2);
+        get(leader.propose(bytes("small")));
+        awaitEverywhere(3, List.of(large, "small"));
+    }
+
+    /** A server of an earlier release has no such service; one whose stream breaks is in the same position. */
+    @Test
+    void usesTheRaftPortForAFollowerWithoutAStream() throws Exception {
+        RaftDivision leader = streamingLeader(3);
+        long old = followersOf(leader).get(0);
+        listener(old).close();
+        Listener withoutService = listen(old, clientLoops);
+        withoutService.serve();
+        awaitStreams(leader, 1);
+
+        get(leader.propose(bytes("a")));
+
+        awaitEverywhere(3, List.of("a"));
+        assertThat(replicator(leader).isStreaming(RaftIds.group(group), old)).isFalse();
+    }
+
+    /** The test kit cuts links at this injection point. */
+    @Test
+    void passesRatisInjectionPointSoThatLinkFaultsCutIt() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        AtomicInteger cut = new AtomicInteger();
+        CodeInjectionForTesting.put(APPEND, (local, remote, arguments) -> {
+            cut.incrementAndGet();
+            throw new IllegalStateException("cut by the test");
+        });
+
+        CompletableFuture<Object> write = leader.propose(bytes("a"));
+
+        await("the end of the write", write::isDone);
+        assertThat(write).isCompletedExceptionally();
+        assertThat(cut).hasPositiveValue();
+    }
+
+    @Test
+    void aNewLeaderStreamsAndTheOldOneStops() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        get(leader.propose(bytes("a")));
+        long next = followersOf(leader).get(1);
+
+        get(leader.transferLeadership(next, 10_000));
+
+        awaitStreams(nodes.division(next, group), 2);
+        awaitStreams(leader, 0);
+        nodes.write(group, "b");
+        awaitEverywhere(3, List.of("a", "b"));
+    }
+
+    @Test
+    void refusesWhatIsNotTheSteadyStateAndDropsTheRestOfARefusedSequence() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        long from = nodes.idOf(leader);
+        long to = followersOf(leader).get(0);
+        long other = followersOf(leader).get(1);
+        LogPosition last = leader.lastLogged();
+        long term = last.term();
+        ReplicationFrame.Builder frame = ReplicationFrame.newBuilder()
+                .addMessages(heartbeat(1, from, other, term, last.index()))
+                .addMessages(heartbeat(2, other, to, term, last.index()))
+                .addMessages(heartbeat(3, from, to, term + 1, last.index()));
+        // A hundred rejections at one index would make the replica give itself up as having lost entries.
+        for (int i = 0; i < 200; i++) {
+            frame.addMessages(heartbeat(4, from, to, term, last.index() + 10));
+        }
+        frame.addMessages(heartbeat(5, from, to, term, last.index()));
+
+        List<ReplicationMessage> replies = call(to, frame.build());
+
+        await("the last reply", () -> replies.stream().anyMatch(reply -> reply.getSequence() == 5));
+        assertThat(replies).map(ReplicationMessage::getSequence).containsExactly(1L, 2L, 3L, 4L, 5L);
+        assertThat(replies.get(0).getRefusal()).contains("addressed to another member");
+        assertThat(replies.get(1).getRefusal()).contains("does not follow that leader");
+        assertThat(replies.get(2).getRefusal()).contains("does not follow that leader");
+        assertThat(replies.get(3).getRefusal()).isEqualTo("INCONSISTENCY");
+        assertThat(replies.get(4).getAck().getMatchIndex()).isEqualTo(-1);
+        assertThat(nodes.division(to, group).state().term()).isEqualTo(term);
+    }
+
+    private ReplicationMessage heartbeat(long sequence, long from, long to, long term, long previous) {
+        AppendEntriesRequestProto request = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setRequestorId(RaftIds.peer(from).toByteString())
+                        .setReplyId(RaftIds.peer(to).toByteString())
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                                .setId(RaftIds.group(group).toByteString())))
+                .setLeaderTerm(term)
+                .setPreviousLog(TermIndexProto.newBuilder().setTerm(term).setIndex(previous))
+                .build();
+        return ReplicationMessage.newBuilder()
+                .setSequence(sequence)
+                .setRequest(ByteString.copyFrom(request.toByteArray()))
+                .build();
+    }
+
+    private List<ReplicationMessage> call(long member, ReplicationFrame frame) {
+        ManagedChannel channel = Channels.open(address(member), clientLoops, clientLoops.group());
+        closing.add(channel::shutdownNow);
+        List<ReplicationMessage> replies = new CopyOnWriteArrayList<>();
+        ReplicationGrpc.newStub(channel)
+                .replicate(new StreamObserver<>() {
+                    @Override
+                    public void onNext(ReplicationFrame reply) {
+                        replies.addAll(reply.getMessagesList());
+                    }
+
+                    @Override
+                    public void onError(Throwable cause) {}
+
+                    @Override
+                    public void onCompleted() {}
+                })
+                .onNext(frame);
+        return replies;
+    }
+
+    /** Starts a group of so many voters, with election timeouts that a busy machine does not exceed. */
+    private RaftDivision streamingLeader(int voters) throws IOException {
+        nodes.tuning = settings -> settings.withElectionTimeoutMillis(2_000, 3_000);
+        long[] ids = LongStream.rangeClosed(1, voters).toArray();
+        for (long id : ids) {
+            EventLoops loops = closing.add(EventLoops.start(1, "test-loop"));
+            EventLoop loop = loops.next();
+            nodes.start(id).replicator().start(loop, member -> Channels.open(address(member), loops, loop));
+            listen(id, loops).serve(nodes.node(id).replicationService(loops.group()));
+        }
+        nodes.create(group, ids);
+        RaftDivision leader = nodes.awaitLeader(group);
+        awaitStreams(leader, voters - 1);
+        return leader;
+    }
+
+    private Listener listen(long id, EventLoops loops) {
+        Listener listener = closing.add(Listener.listen("peer", "127.0.0.1", 0, Limits.MAX_FRAME_BYTES, loops));
+        listeners.put(id, listener);
+        addresses.put(id, new HostPort("127.0.0.1", listener.port()));
+        return listener;
+    }
+
+    private Listener listener(long id) {
+        return Objects.requireNonNull(listeners.get(id));
+    }
+
+    private HostPort address(long id) {
+        return Objects.requireNonNull(addresses.get(id));
+    }
+
+    private Replicator replicator(RaftDivision division) {
+        return nodes.node(nodes.idOf(division)).replicator();
+    }
+
+    private List<Long> followersOf(RaftDivision leader) {
+        long id = nodes.idOf(leader);
+        return List.of(id % 3 + 1, (id + 1) % 3 + 1);
+    }
+
+    private void awaitStreams(RaftDivision leader, int followers) {
+        await(followers + " streamed followers", () -> replicator(leader).streamedFollowers() == followers);
+    }
+
+    private void awaitEverywhere(int voters, List<String> values) {
+        LongStream.rangeClosed(1, voters)
+                .forEach(id -> await(
+                        "all values on " + id, () -> nodes.valuesOn(id, group).equals(values)));
+    }
+}
