@@ -1,15 +1,15 @@
 package io.ringkv.server.batch;
 
 /**
- * Decides when the queued operations of a shard are proposed as one entry. Pure: the time is passed in.
+ * Decides when the queued operations of a server are proposed as a round of {@link GroupCommit}. Pure: the time is passed in.
  *
- * <p>While an entry is in flight, all operations wait. If it completes with {@code k} operations while {@code q} more
- * are queued, closed-loop callers will soon have sent {@code k + q}. The next entry waits for that many, but no longer
- * than the linger time, and no longer than the completed entry took from proposal to results. Without this wait, the
+ * <p>While a round is in flight, all operations wait. If it completes with {@code k} operations while {@code q} more
+ * are queued, closed-loop callers will soon have sent {@code k + q}. The next round waits for that many, but no longer
+ * than the linger time, and no longer than the completed round took from proposal to results. Without this wait, the
  * callers split into two alternating cohorts with entries half as large, and an entry costs far more than an operation.
  *
- * <p>A single caller never waits, because after an entry of one operation only one operation is expected. If the
- * expected callers do not come back, a write waits at most as long as if it had just missed an entry: about a
+ * <p>A single caller never waits, because after a round of one operation only one operation is expected. If the
+ * expected callers do not come back, a write waits at most as long as if it had just missed a round: about a
  * millisecond on an idle cluster, and up to the linger time on a loaded one, where large entries matter most.
  *
  * @param expectedOperations propose as soon as this many operations are queued; 1 or more
@@ -45,32 +45,39 @@ public record LingerPolicy(int expectedOperations, long untilNanos) {
     }
 
     /**
-     * After an entry completed.
+     * The policy after a round has ended.
      *
-     * @param completed operations of that entry
-     * @param waiting operations that waited at that moment, before any caller saw its result
-     * @param tookNanos time from the entry's proposal to its results
+     * @param entries entries of that round
+     * @param completed their operations
+     * @param waiting operations that were queued at that moment, before any caller saw its result
+     * @param tookNanos time from the proposal to the results
      */
-    public static LingerPolicy afterEntry(
-            int completed, int waiting, long tookNanos, BatchLimits limits, long nowNanos) {
-        long expected = Math.min((long) completed + waiting, Math.min(LARGE_ENOUGH, limits.entryOperationsMax()));
+    public static LingerPolicy afterRound(
+            int entries, int completed, int waiting, long tookNanos, BatchLimits limits, long nowNanos) {
+        long expected = Math.min((long) completed + waiting, (long) entries * largeEnough(limits));
         long linger = Math.max(0, Math.min(tookNanos, limits.lingerNanos()));
         return new LingerPolicy((int) Math.max(1, expected), nowNanos + linger);
     }
 
+    /** Whether the queued operations of one shard make an entry that should not wait for more. */
+    public static boolean isLarge(int operations, long bytes, BatchLimits limits) {
+        return operations >= largeEnough(limits) || bytes >= limits.entryBytesMax();
+    }
+
+    private static int largeEnough(BatchLimits limits) {
+        return Math.min(LARGE_ENOUGH, limits.entryOperationsMax());
+    }
+
     /**
-     * Decides what to do with the queued operations when no entry is in flight.
+     * What to do with the queued operations when no round is in flight.
      *
-     * @param waitingOperations number of queued operations
-     * @param waitingBytes their total size
      * @return {@link #NOTHING}, {@link #NOW}, or the nanoseconds after which to ask again
      */
-    public long delayNanos(int waitingOperations, long waitingBytes, BatchLimits limits, long nowNanos) {
+    public long delayNanos(int waitingOperations, long nowNanos) {
         if (waitingOperations == 0) {
             return NOTHING;
         }
-        boolean enough = waitingOperations >= expectedOperations || waitingBytes >= limits.entryBytesMax();
         // Readings of a monotonic clock may only be compared by their difference.
-        return enough ? NOW : Math.max(NOW, untilNanos - nowNanos);
+        return waitingOperations >= expectedOperations ? NOW : Math.max(NOW, untilNanos - nowNanos);
     }
 }

@@ -9,8 +9,9 @@ import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.ShardMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *   <li>A write whose deadline passes before it is proposed is dropped.
  * </ul>
  *
- * <p>Threading: {@link #offer} may be called from any thread. Outcomes arrive on the apply thread, which also answers
- * the callers and proposes the next entry. The lock covers bookkeeping only: neither callbacks nor Raft are called
+ * <p>Threading: {@link #offer} may be called from any thread. {@link GroupCommit} decides when an entry is proposed
+ * and when its writes are answered. The lock covers bookkeeping only: neither callbacks nor Raft are called
  * while it is held.
  */
 public final class ShardBatcher {
@@ -38,32 +39,27 @@ public final class ShardBatcher {
     private final BatchLimits limits;
     private final EntryWriter writer;
     private final NanoClock clock;
-    private final DelayTimer timer;
+    private final GroupCommit commit;
     private final BatchMetrics metrics;
     private final Object lock = new Object();
     private final WaitingWrites waiting;
-    private LingerPolicy linger;
     private boolean entryInFlight;
-    private boolean timerSet;
     private boolean closed;
-    /** Number of the batch being collected; a timer that was set for an earlier batch does nothing. */
-    private long batchNumber;
 
     ShardBatcher(
             ShardReplica replica,
             BatchLimits limits,
             EntryWriter writer,
             NanoClock clock,
-            DelayTimer timer,
+            GroupCommit commit,
             BatchMetrics metrics) {
         this.replica = replica;
         this.limits = limits;
         this.writer = writer;
         this.clock = clock;
-        this.timer = timer;
+        this.commit = commit;
         this.metrics = metrics;
         this.waiting = new WaitingWrites(replica.shard(), limits);
-        this.linger = LingerPolicy.eager(clock.nanos());
     }
 
     /** The replica whose writes are batched. */
@@ -74,18 +70,17 @@ public final class ShardBatcher {
     /** Takes over a write: it will be answered, possibly before this call returns. */
     public void offer(PendingWrite write) {
         Refusal refusal;
-        List<PendingWrite> entry = List.of();
+        boolean idle;
         synchronized (lock) {
             refusal = admit(write);
-            if (refusal == null) {
-                entry = takeEntryIfDue();
-            }
+            idle = !entryInFlight;
         }
         if (refusal != null) {
             metrics.refused();
             FanOut.refuse(List.of(write), refusal.code(), true, null, refusal.sentence());
+        } else if (idle) {
+            commit.ready(this);
         }
-        propose(entry);
     }
 
     /** Rejects queued writes whose deadline has passed. */
@@ -134,89 +129,66 @@ public final class ShardBatcher {
         return null;
     }
 
-    /** Returns the writes to propose now, if any, or sets the timer if they should linger. Called under the lock. */
-    private List<PendingWrite> takeEntryIfDue() {
-        if (entryInFlight) {
-            return List.of();
-        }
-        long now = clock.nanos();
-        long delay = linger.delayNanos(waiting.size(), waiting.bytes(), limits, now);
-        if (delay == LingerPolicy.NOTHING) {
-            return List.of();
-        }
-        if (delay > LingerPolicy.NOW) {
-            setTimer(delay);
-            return List.of();
-        }
-        entryInFlight = true;
-        batchNumber++;
-        timerSet = false;
-        return waiting.takeEntry();
-    }
-
-    private void setTimer(long delayNanos) {
-        if (!timerSet) {
-            timerSet = true;
-            long number = batchNumber;
-            timer.runAfter(delayNanos, () -> lingerEnded(number));
-        }
-    }
-
-    private void lingerEnded(long number) {
-        List<PendingWrite> entry = List.of();
+    /** Whether so much is queued that waiting for more would gain nothing. */
+    boolean hasLargeEntry() {
         synchronized (lock) {
-            if (number == batchNumber && timerSet) {
-                timerSet = false;
-                entry = takeEntryIfDue();
+            return LingerPolicy.isLarge(waiting.size(), waiting.bytes(), limits);
+        }
+    }
+
+    /** Proposes the queued writes, unless an entry is in flight. Reports exactly one outcome in any case. */
+    void propose(GroupCommit.Outcomes outcomes) {
+        List<PendingWrite> taken = null;
+        synchronized (lock) {
+            if (!entryInFlight && waiting.size() > 0) {
+                entryInFlight = true;
+                taken = waiting.takeEntry();
             }
         }
-        propose(entry);
-    }
-
-    /** Proposes an entry, and the next ones as long as each is decided at once: a loop, so that the stack stays flat. */
-    private void propose(List<PendingWrite> taken) {
-        List<PendingWrite> entry = taken;
-        while (!entry.isEmpty()) {
-            InFlight inFlight = new InFlight(entry);
-            start(inFlight);
-            entry = inFlight.startReturned() ? entryDone() : List.of();
-        }
-    }
-
-    private void start(InFlight inFlight) {
-        List<PendingWrite> writes = withoutExpired(inFlight);
-        if (writes.isEmpty()) {
-            inFlight.decided();
+        if (taken == null) {
+            outcomes.decided(0, () -> {});
             return;
         }
+        List<PendingWrite> writes = withoutExpired(taken);
+        if (writes.isEmpty()) {
+            outcomes.decided(0, this::entryDone);
+            return;
+        }
+        submit(writes).whenComplete((outcome, error) -> {
+            boolean applied = outcome != null && outcome.operations().size() == writes.size();
+            outcomes.decided(applied ? writes.size() : 0, () -> {
+                if (applied) {
+                    completeEntry(writes, outcome);
+                } else {
+                    refuseEntry(writes, asSubmitException(error, outcome));
+                }
+                entryDone();
+            });
+        });
+    }
+
+    private CompletionStage<EntryOutcome> submit(List<PendingWrite> writes) {
         ShardMeta meta = metaIfOpen();
         if (meta == null) {
-            refuseEntry(
-                    inFlight,
-                    new SubmitException(
-                            ErrorCode.LEADER_NOT_READY,
-                            true,
-                            null,
-                            "This replica has not applied the shard's first entry yet"));
-            inFlight.decided();
-            return;
+            return notAppended(ErrorCode.LEADER_NOT_READY, "This replica has not applied the shard's first entry yet");
         }
         byte[] bytes;
         try {
             bytes = writer.encode(replica, meta, writes);
         } catch (RuntimeException e) {
             LOG.error("event=entry-not-encoded shard={} operations={}", replica.shard(), writes.size(), e);
-            refuseEntry(inFlight, new SubmitException(ErrorCode.INTERNAL, true, null, "The entry cannot be encoded"));
-            inFlight.decided();
-            return;
+            return notAppended(ErrorCode.INTERNAL, "The entry cannot be encoded");
         }
         metrics.proposed(writes.size(), bytes.length);
-        inFlight.proposedNanos = clock.nanos();
         try {
-            replica.submit(bytes).whenComplete((outcome, error) -> entryDecided(inFlight, outcome, error));
+            return replica.submit(bytes);
         } catch (RuntimeException e) {
-            entryDecided(inFlight, null, e);
+            return CompletableFuture.failedFuture(e);
         }
+    }
+
+    private static CompletionStage<EntryOutcome> notAppended(ErrorCode code, String sentence) {
+        return CompletableFuture.failedFuture(new SubmitException(code, true, null, sentence));
     }
 
     private @Nullable ShardMeta metaIfOpen() {
@@ -227,11 +199,11 @@ public final class ShardBatcher {
         }
     }
 
-    private List<PendingWrite> withoutExpired(InFlight inFlight) {
+    private List<PendingWrite> withoutExpired(List<PendingWrite> writes) {
         long now = clock.nanos();
         List<PendingWrite> expired = new ArrayList<>(0);
         synchronized (lock) {
-            inFlight.writes.removeIf(write -> {
+            writes.removeIf(write -> {
                 boolean over = write.isExpired(now);
                 if (over) {
                     waiting.forget(write);
@@ -241,37 +213,19 @@ public final class ShardBatcher {
             });
         }
         refuseExpired(expired);
-        return inFlight.writes;
+        return writes;
     }
 
-    /** Called once per submitted entry, on the thread that learned its outcome. */
-    private void entryDecided(InFlight inFlight, @Nullable EntryOutcome outcome, @Nullable Throwable error) {
-        if (outcome != null && outcome.operations().size() == inFlight.writes.size()) {
-            completeEntry(inFlight, outcome);
-        } else {
-            refuseEntry(inFlight, asSubmitException(error, outcome));
-        }
-        if (inFlight.decided()) {
-            propose(entryDone());
-        }
-    }
-
-    private void completeEntry(InFlight inFlight, EntryOutcome outcome) {
-        List<PendingWrite> writes = inFlight.writes;
+    private void completeEntry(List<PendingWrite> writes, EntryOutcome outcome) {
         synchronized (lock) {
-            // Count before any caller sees its result: writes that arrive later belong to the callers' next round.
-            long now = clock.nanos();
-            linger = LingerPolicy.afterEntry(writes.size(), waiting.size(), now - inFlight.proposedNanos, limits, now);
             writes.forEach(waiting::forget);
         }
         FanOut.complete(writes, outcome);
     }
 
-    private void refuseEntry(InFlight inFlight, SubmitException refusal) {
-        List<PendingWrite> refused = new ArrayList<>(inFlight.writes);
+    private void refuseEntry(List<PendingWrite> refused, SubmitException refusal) {
         List<PendingWrite> behind = List.of();
         synchronized (lock) {
-            linger = LingerPolicy.eager(clock.nanos());
             refused.forEach(waiting::forget);
             if (refusal.notAppended() && refusal.code() == ErrorCode.NOT_LEADER) {
                 // The queued writes would be rejected in the same way, one entry after another.
@@ -293,11 +247,15 @@ public final class ShardBatcher {
         return new SubmitException(ErrorCode.ATTEMPT_IN_DOUBT, false, null, "The outcome of the entry is not known");
     }
 
-    /** The entry in flight has been answered: takes the next one if it is due. */
-    private List<PendingWrite> entryDone() {
+    /** The entry in flight has been answered. */
+    private void entryDone() {
+        boolean more;
         synchronized (lock) {
             entryInFlight = false;
-            return takeEntryIfDue();
+            more = waiting.size() > 0;
+        }
+        if (more) {
+            commit.ready(this);
         }
     }
 
@@ -314,40 +272,4 @@ public final class ShardBatcher {
     }
 
     private record Refusal(ErrorCode code, String sentence) {}
-
-    /**
-     * The entry that has been taken from the queue and has no outcome yet.
-     *
-     * <p>The outcome may arrive while the call that submitted the entry is still on the stack, or later on another
-     * thread. Whichever of the two events (outcome delivered, submitting call returned) happens second continues with
-     * the next entry. A series of entries that are all rejected immediately is therefore handled in a loop, not by
-     * recursion.
-     */
-    private static final class InFlight {
-        /** Writes of the entry, in its order; changed only before it is submitted. */
-        final List<PendingWrite> writes;
-
-        /** When the entry was submitted; written before that, read when it is decided. */
-        long proposedNanos;
-
-        private final AtomicInteger events = new AtomicInteger();
-
-        InFlight(List<PendingWrite> writes) {
-            this.writes = writes;
-        }
-
-        /** All writes have been answered. Returns whether the caller must continue with the next entry. */
-        boolean decided() {
-            return isSecondEvent();
-        }
-
-        /** The submitting call has returned. Returns whether the caller must continue with the next entry. */
-        boolean startReturned() {
-            return isSecondEvent();
-        }
-
-        private boolean isSecondEvent() {
-            return events.incrementAndGet() == 2;
-        }
-    }
 }

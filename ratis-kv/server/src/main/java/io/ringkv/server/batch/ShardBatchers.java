@@ -17,16 +17,16 @@ public final class ShardBatchers {
     private final BatchLimits limits;
     private final EntryWriter writer;
     private final NanoClock clock;
-    private final DelayTimer timer;
+    private final GroupCommit commit;
     private final BatchMetrics metrics;
     private final ConcurrentMap<GroupId, ShardBatcher> batchers = new ConcurrentHashMap<>();
 
     public ShardBatchers(
-            BatchLimits limits, EntryWriter writer, NanoClock clock, DelayTimer timer, BatchMetrics metrics) {
+            BatchLimits limits, EntryWriter writer, NanoClock clock, GroupCommit commit, BatchMetrics metrics) {
         this.limits = limits;
         this.writer = writer;
         this.clock = clock;
-        this.timer = timer;
+        this.commit = commit;
         this.metrics = metrics;
     }
 
@@ -41,7 +41,7 @@ public final class ShardBatchers {
         if (former != null && former.replica() == replica) {
             return former;
         }
-        ShardBatcher fresh = new ShardBatcher(replica, limits, writer, clock, timer, metrics);
+        ShardBatcher fresh = new ShardBatcher(replica, limits, writer, clock, commit, metrics);
         batchers.put(replica.group(), fresh);
         if (former != null) {
             retire(former);

@@ -24,6 +24,7 @@ import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
+import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.agent.AdminRelay;
@@ -37,6 +38,7 @@ import io.ringkv.server.barrier.GrpcPeerConfirmations;
 import io.ringkv.server.barrier.TermBarrier;
 import io.ringkv.server.barrier.TermConfirmationService;
 import io.ringkv.server.batch.BatchMetrics;
+import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.disk.DiskWatch;
@@ -128,8 +130,10 @@ public final class ServerProcess implements AutoCloseable {
                         ", or start with an empty data directory to join as a new server and remove this one");
         EventLoops loops = closing.add(config.eventLoops().get());
         EventLoop loop = loops.next();
-        Listener peerListener =
-                closing.add(Listener.listen("peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, loops));
+        // Separate from the clients, so that their load does not delay heartbeats.
+        EventLoops peerLoops = closing.add(EventLoops.start(1, "server-peers"));
+        Listener peerListener = closing.add(
+                Listener.listen("peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops));
         Listener clientListener = closing.add(
                 Listener.listen("client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops));
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
@@ -143,8 +147,10 @@ public final class ServerProcess implements AutoCloseable {
                 new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters));
         PeerContactTimes contacts =
                 Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
-        peerListener.serve(new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked)
-                .bindService());
+        peerListener.serve(
+                new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked).bindService(),
+                host.node().replicationService(peerLoops.group()));
+        startStreams(loops, peerLoops.next(), peerAddresses);
 
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
@@ -233,6 +239,13 @@ public final class ServerProcess implements AutoCloseable {
                 meters));
     }
 
+    private void startStreams(EventLoops connections, EventLoop loop, PeerAddresses peerAddresses) {
+        host.node().replicator().start(loop, member -> {
+            HostPort address = peerAddresses.apply(new ServerId(member));
+            return address == null ? null : Channels.open(address, connections, loop);
+        });
+    }
+
     private KvService newKv(
             EventLoops loops, TermBarrier barrier, Freshness freshness, ScheduledThreadPoolExecutor timer) {
         ThreadPoolExecutor heavyReads = Pools.heavyReads("server-reads");
@@ -241,9 +254,13 @@ public final class ServerProcess implements AutoCloseable {
                 config.batch(),
                 new LogEntryWriter(id(), wallClock),
                 clock,
-                (delayNanos, task) -> {
-                    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
-                },
+                new GroupCommit(
+                        config.batch(),
+                        clock,
+                        (delayNanos, task) -> {
+                            var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+                        },
+                        task -> EventLoops.running(loops.group()).execute(task)),
                 new BatchMetrics(meters));
         closing.add(batchers::close);
         KvService service = KvService.of(new KvService.Parts(

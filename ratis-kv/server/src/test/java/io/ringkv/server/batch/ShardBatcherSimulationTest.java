@@ -39,7 +39,7 @@ class ShardBatcherSimulationTest {
             LIMITS,
             new LogEntryWriter(FakeReplica.SELF, InstantSource.system()),
             clock,
-            timer,
+            new GroupCommit(LIMITS, clock, timer, Runnable::run),
             new BatchMetrics(new SimpleMeterRegistry()));
 
     private final List<RecordedWrite> unanswered = new ArrayList<>();

@@ -32,7 +32,7 @@ class ShardBatcherTest {
             LIMITS,
             new LogEntryWriter(FakeReplica.SELF, InstantSource.system()),
             clock,
-            timer,
+            new GroupCommit(LIMITS, clock, timer, Runnable::run),
             new BatchMetrics(new SimpleMeterRegistry()));
 
     /** Applies the oldest entry; it took as long as the linger. */

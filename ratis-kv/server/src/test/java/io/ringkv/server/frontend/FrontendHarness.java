@@ -24,6 +24,7 @@ import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.batch.BatchLimits;
 import io.ringkv.server.batch.BatchMetrics;
+import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ProcessTimer;
 import io.ringkv.server.batch.ShardBatchers;
@@ -81,7 +82,11 @@ public final class FrontendHarness implements AutoCloseable {
                 limits,
                 new LogEntryWriter(FakeReplica.SELF, InstantSource.system()),
                 clock,
-                timer,
+                new GroupCommit(
+                        limits,
+                        clock,
+                        timer,
+                        task -> EventLoops.running(loops.group()).execute(task)),
                 new BatchMetrics(meters));
         service = KvService.of(new KvService.Parts(
                 loops.group(),

@@ -10,6 +10,7 @@ import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.BatchLimits;
 import io.ringkv.server.batch.BatchMetrics;
+import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.disk.DiskSpace;
@@ -47,9 +48,13 @@ final class ShardFrontend implements AutoCloseable {
                 LIMITS,
                 new LogEntryWriter(server, InstantSource.system()),
                 NanoClock.system(),
-                (delayNanos, task) -> {
-                    ScheduledFuture<?> unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
-                },
+                new GroupCommit(
+                        LIMITS,
+                        NanoClock.system(),
+                        (delayNanos, task) -> {
+                            ScheduledFuture<?> unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+                        },
+                        loop),
                 new BatchMetrics(meters));
         service = KvService.of(new KvService.Parts(
                 loops.group(),
