@@ -1,5 +1,7 @@
 package io.ringkv.raft.workaround;
 
+import java.util.stream.Collectors;
+import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.RaftDivision;
@@ -168,9 +170,10 @@ public final class RaftWatchdog implements AutoCloseable {
             DivisionHistory before = histories.computeIfAbsent(division, first -> new DivisionHistory());
             checkDisk(division, before.writes);
             division.elections().checkReplay();
+            Set<Long> streamed = streamedMembers(division);
             if (state.running() && state.leader()) {
                 before.withoutLeader = 0;
-                checkLeader(division, state, before, seen);
+                checkLeader(division, state, streamed, before, seen);
             } else {
                 before.receivers = new SnapshotReceivers(CHECK_MILLIS);
                 boolean isLed = state.leaderHint() != 0 || !state.running();
@@ -182,7 +185,7 @@ public final class RaftWatchdog implements AutoCloseable {
             }
             if (state.leader() || before.withoutLeader * CHECK_MILLIS >= silenceTimeoutMillis) {
                 division.members().stream()
-                        .filter(member -> !isStreamed(division, member.id()))
+                        .filter(member -> !streamed.contains(member.id()))
                         .forEach(member -> missed.put(member.id(), member.address()));
             }
         }
@@ -203,8 +206,11 @@ public final class RaftWatchdog implements AutoCloseable {
     }
 
     /** A follower on a replication stream tells nothing about Ratis' connections. */
-    private boolean isStreamed(RaftDivision division, long member) {
-        return replicator.isStreaming(RaftIds.group(division.group()), member);
+    private Set<Long> streamedMembers(RaftDivision division) {
+        return division.members().stream()
+                .map(RaftMember::id)
+                .filter(member -> replicator.isStreaming(RaftIds.group(division.group()), member))
+                .collect(Collectors.toSet());
     }
 
     /** Counts checks instead of elapsed time, so that a pause of this process is not mistaken for a hung disk. */
@@ -223,7 +229,7 @@ public final class RaftWatchdog implements AutoCloseable {
                 && (renewed == null || System.nanoTime() - renewed >= NEXT_TRY_NANOS);
     }
 
-    private void checkLeader(RaftDivision division, DivisionState state, DivisionHistory before, Followers seen) {
+    private static void checkLeader(RaftDivision division, DivisionState state, Set<Long> streamed, DivisionHistory before, Followers seen) {
         RaftLog log = division.ratis().getRaftLog();
         List<FollowerProgress> followers = division.followers();
         Map<Long, Long> matches = new HashMap<>();
@@ -231,7 +237,7 @@ public final class RaftWatchdog implements AutoCloseable {
         for (FollowerProgress follower : followers) {
             boolean getsSnapshot = receivers.contains(follower.id());
             matches.put(follower.id(), follower.matchIndex());
-            if (isStreamed(division, follower.id())) {
+            if (streamed.contains(follower.id())) {
                 continue;
             }
             seen.silentMillis.merge(follower.id(), getsSnapshot ? 0 : follower.silentMillis(), Math::min);
