@@ -1,11 +1,10 @@
 package io.ringkv.raft.workaround;
 
-import java.util.stream.Collectors;
-import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftIds;
+import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.replication.Replicator;
 import java.io.IOException;
 import java.net.Socket;
@@ -25,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.NetUtils;
@@ -229,7 +229,8 @@ public final class RaftWatchdog implements AutoCloseable {
                 && (renewed == null || System.nanoTime() - renewed >= NEXT_TRY_NANOS);
     }
 
-    private static void checkLeader(RaftDivision division, DivisionState state, Set<Long> streamed, DivisionHistory before, Followers seen) {
+    private static void checkLeader(
+            RaftDivision division, DivisionState state, Set<Long> streamed, DivisionHistory before, Followers seen) {
         RaftLog log = division.ratis().getRaftLog();
         List<FollowerProgress> followers = division.followers();
         Map<Long, Long> matches = new HashMap<>();
