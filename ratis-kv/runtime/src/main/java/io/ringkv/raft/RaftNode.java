@@ -12,6 +12,7 @@ import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.RaftMetaFile;
 import io.ringkv.raft.workaround.PacedGrpc;
+import io.ringkv.raft.workaround.RaftPort;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.RaftWatchdog;
 import java.io.IOException;
@@ -107,11 +108,12 @@ public final class RaftNode implements AutoCloseable {
                 settings.storageDirectory().resolve(NOTHING_HERE).toString());
         TransferRate rate = settings.newSnapshotRate();
         RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
+        RaftPort port = new RaftPort(interceptor);
         Replicator replicator = new Replicator(settings.electionTimeoutMinMillis());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))
                 .setProperties(properties)
-                .setParameters(PacedGrpc.parameters(rate, interceptor, replicator))
+                .setParameters(PacedGrpc.parameters(rate, port, replicator))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setStateMachineRegistry(group -> {
                     LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));

@@ -246,7 +246,7 @@ public record RatisSettings(
         all.put(GrpcConfigKeys.Server.HOST_KEY, host);
         all.put(GrpcConfigKeys.Server.PORT_KEY, Integer.toString(port));
         all.put(GrpcConfigKeys.MESSAGE_SIZE_MAX_KEY, bytes(entryByteLimit + MESSAGE_BYTES_ABOVE_ENTRY));
-        all.put(GrpcConfigKeys.FLOW_CONTROL_WINDOW_KEY, bytes(MIB));
+        all.put(GrpcConfigKeys.FLOW_CONTROL_WINDOW_KEY, bytes(8 * MIB));
         // Heartbeats must not queue behind large appends: a follower would call an election under load.
         all.put(GrpcConfigKeys.Server.HEARTBEAT_CHANNEL_KEY, "true");
         all.put(GrpcConfigKeys.Server.LEADER_OUTSTANDING_APPENDS_MAX_KEY, "8");

@@ -24,13 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import org.apache.ratis.client.RaftClient;
-import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
-import org.apache.ratis.protocol.Message;
-import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftPeerId;
-import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -350,23 +345,6 @@ class RaftNodeIT {
         Thread.UncaughtExceptionHandler before = Thread.getDefaultUncaughtExceptionHandler();
         nodes.start(1);
         assertThat(Thread.getDefaultUncaughtExceptionHandler()).isSameAs(before);
-    }
-
-    @Test
-    void takesNoEntryFromRatisOwnClient() throws IOException {
-        nodes.startThree(group);
-        RaftDivision leader = nodes.awaitLeader(group);
-        try (RaftClient client = RaftClient.newBuilder()
-                .setProperties(new RaftProperties())
-                .setRaftGroup(RaftGroup.valueOf(RaftIds.group(group), RaftIds.peers(nodes.members(1, 2, 3))))
-                .setRetryPolicy(RetryPolicies.noRetry())
-                .setLeaderId(RaftIds.peer(nodes.idOf(leader)))
-                .build()) {
-            assertThatThrownBy(() -> client.io().send(Message.valueOf("fail")))
-                    .hasMessageContaining("proposed only from the leader's own process");
-        }
-        get(leader.propose(bytes("a")));
-        assertThat(leader.machine().failure()).isNull();
     }
 
     @Test

@@ -47,10 +47,10 @@ public final class PacedGrpc implements RpcType {
         return new Factory(parameters, parameters.getNonNull(RATE, TransferRate.class));
     }
 
-    /** Creates the parameters for a server that uses this transport, with the given rate limit and interceptor. */
-    public static Parameters parameters(TransferRate rate, RaftRpcInterceptor interceptor, Replicator replicator) {
+    /** Creates the parameters for a server that uses this transport, with the given rate limit and port. */
+    public static Parameters parameters(TransferRate rate, RaftPort port, Replicator replicator) {
         Parameters parameters = new Parameters();
-        GrpcConfigKeys.Server.setServicesCustomizer(parameters, (builder, types) -> builder.intercept(interceptor));
+        GrpcConfigKeys.Server.setServicesCustomizer(parameters, port);
         parameters.put(RATE, rate, TransferRate.class);
         parameters.put(REPLICATOR, replicator, Replicator.class);
         return parameters;

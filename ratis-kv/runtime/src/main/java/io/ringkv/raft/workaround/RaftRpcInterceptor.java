@@ -18,7 +18,6 @@ import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
-import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -155,10 +154,6 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        if (!RaftServerProtocolServiceGrpc.SERVICE_NAME.equals(
-                call.getMethodDescriptor().getServiceName())) {
-            return next.startCall(call, headers);
-        }
         InterceptedCall<Q, R> answers = new InterceptedCall<>(call);
         return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
             /** The group of a unary election call, which gRPC executes at half-close. */

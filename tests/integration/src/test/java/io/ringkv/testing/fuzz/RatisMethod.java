@@ -17,17 +17,12 @@ import org.apache.ratis.proto.grpc.GrpcProtos;
  * @param input what it is sent
  */
 record RatisMethod(String name, Descriptor input) {
-    /** An order to make or remove a replica would be obeyed. */
-    private static final String ORDER = "groupManagement";
-
-    /** All but orders. */
     static List<RatisMethod> all() {
         try {
             FileDescriptor messages = ours(RaftProtos.getDescriptor().toProto().toByteArray());
             FileDescriptor services = ours(GrpcProtos.getDescriptor().toProto().toByteArray(), messages);
             return services.getServices().stream()
                     .flatMap(service -> service.getMethods().stream())
-                    .filter(method -> !method.getName().equals(ORDER))
                     .map(RatisMethod::of)
                     .toList();
         } catch (InvalidProtocolBufferException | DescriptorValidationException e) {

@@ -121,7 +121,7 @@ final class WrongVoters {
                     .filter(server -> server.state() != ServerState.DRAINING)
                     .toList();
             if (instruction.hasAddVoter() && wanted.size() == addition.getExpectedVotersCount()) {
-                ratis.setVoters(IdMessages.groupId(instruction.getGroupId()), wanted);
+                ratis.setVoters(real.replica(IdMessages.groupId(instruction.getGroupId())), wanted);
             } else {
                 real.obey(managerTerm, instruction);
             }
