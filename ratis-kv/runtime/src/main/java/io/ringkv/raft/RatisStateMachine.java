@@ -7,6 +7,7 @@ import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.LeaderStartCheck;
 import io.ringkv.raft.workaround.LogCache;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
+import io.ringkv.raft.workaround.SegmentSync;
 import io.ringkv.raft.workaround.TruncatedLog;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,6 +64,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     private volatile @Nullable RaftStorage storage;
     private volatile @Nullable AckStateFile ackStateFile;
     private volatile @Nullable Path storageDirectory;
+    private volatile @Nullable SegmentSync segments;
     private final TruncatedLog truncated = new TruncatedLog();
     private final LogCache cache = new LogCache(() -> division().getRaftLog());
 
@@ -238,7 +240,10 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     final void logFollows() throws IOException {
         Path directory = storageDirectory;
         if (directory != null) {
-            cache.begin(GroupDirectory.of(directory, new GroupId(getGroupId().getUuid())));
+            GroupDirectory group =
+                    GroupDirectory.of(directory, new GroupId(getGroupId().getUuid()));
+            cache.begin(group);
+            segments = new SegmentSync(group);
         }
     }
 
@@ -386,6 +391,15 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     /** Called by the log writer thread before each fsync. */
     @Override
     public CompletableFuture<Void> flush(long index) {
+        SegmentSync sync = segments;
+        try {
+            if (sync != null) {
+                sync.beforeFlush(truncated.end() != Long.MAX_VALUE);
+            }
+        } catch (IOException e) {
+            // Ratis treats this like a failed fsync of the entries.
+            return CompletableFuture.failedFuture(e);
+        }
         truncated.onFlush();
         return CompletableFuture.completedFuture(null);
     }

@@ -124,6 +124,7 @@ public final class GroupLog {
         if (!segments.isEmpty()) {
             // Ratis forces all others before it gives them their names.
             DurableFiles.writeAgain(segments.get(segments.size() - 1).file());
+            group.force();
         }
     }
 
