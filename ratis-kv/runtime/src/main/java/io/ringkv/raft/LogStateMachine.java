@@ -1,6 +1,7 @@
 package io.ringkv.raft;
 
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.raft.snapshot.OutgoingSnapshots;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotPressure;
 import io.ringkv.raft.snapshot.SnapshotProgress;
@@ -293,7 +294,9 @@ public abstract class LogStateMachine extends RatisStateMachine {
     private @Nullable String pollSnapshots() {
         try {
             takeConfiguration();
-            progress.poll(getGroupId(), isLeader(), isSending(), this::pollSnapshot);
+            long sentIndex = outgoingSnapshots().oldestIndex();
+            progress.keepLogFrom(sentIndex);
+            progress.poll(getGroupId(), isLeader(), sentIndex != OutgoingSnapshots.NONE, this::pollSnapshot);
             return null;
         } catch (Exception unexpected) {
             return fail(applied, unexpected);

@@ -7,6 +7,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.replication.ReplicationService;
 import io.ringkv.raft.replication.Replicator;
+import io.ringkv.raft.snapshot.IncomingSnapshots;
 import io.ringkv.raft.snapshot.TransferRate;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
@@ -108,7 +109,7 @@ public final class RaftNode implements AutoCloseable {
                 settings.storageDirectory().resolve(NOTHING_HERE).toString());
         TransferRate rate = settings.newSnapshotRate();
         RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
-        RaftPort port = new RaftPort(interceptor);
+        RaftPort port = new RaftPort(new IncomingSnapshots(settings.storageDirectory()), interceptor);
         Replicator replicator = new Replicator(settings.electionTimeoutMinMillis());
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))

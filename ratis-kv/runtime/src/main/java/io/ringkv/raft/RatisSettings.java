@@ -55,7 +55,7 @@ public record RatisSettings(
 
     private static final int MIB = 1 << 20;
 
-    /** Longest path through one RPC between members: appends, votes, one chunk of a snapshot. */
+    /** Longest path through one RPC between members: appends and votes. */
     private static final int REQUEST_TIMEOUT_MILLIS = 3_000;
 
     private static final int STAGING_TIMEOUT_MILLIS = 10_000;
@@ -67,7 +67,11 @@ public record RatisSettings(
     /** The chunk size is chosen to give this many chunks per second, within the size bounds below. */
     private static final int SNAPSHOT_PARTS_PER_SECOND = 32;
 
-    private static final int SNAPSHOT_PART_TIMEOUT_MILLIS = 40_000;
+    /**
+     * What a peer may have in flight on one call. Ratis turns gRPC's automatic sizing off, so this is the largest size
+     * that gRPC would choose.
+     */
+    private static final int FLOW_CONTROL_WINDOW_BYTES = 8 * MIB;
 
     private static final int SNAPSHOT_PART_BYTES_MIN = 64 * 1024;
     private static final int SNAPSHOT_PART_BYTES_MAX = 4 * MIB;
@@ -246,24 +250,13 @@ public record RatisSettings(
         all.put(GrpcConfigKeys.Server.HOST_KEY, host);
         all.put(GrpcConfigKeys.Server.PORT_KEY, Integer.toString(port));
         all.put(GrpcConfigKeys.MESSAGE_SIZE_MAX_KEY, bytes(entryByteLimit + MESSAGE_BYTES_ABOVE_ENTRY));
-        all.put(GrpcConfigKeys.FLOW_CONTROL_WINDOW_KEY, bytes(8 * MIB));
+        all.put(GrpcConfigKeys.FLOW_CONTROL_WINDOW_KEY, bytes(FLOW_CONTROL_WINDOW_BYTES));
         // Heartbeats must not queue behind large appends: a follower would call an election under load.
         all.put(GrpcConfigKeys.Server.HEARTBEAT_CHANNEL_KEY, "true");
         all.put(GrpcConfigKeys.Server.LEADER_OUTSTANDING_APPENDS_MAX_KEY, "8");
         all.put(GrpcConfigKeys.Server.STUB_POOL_SIZE_KEY, "1");
         // Threads for Ratis' own client protocol, which we do not use.
         all.put(GrpcConfigKeys.Server.ASYNC_REQUEST_THREAD_POOL_SIZE_KEY, "4");
-        // One second's worth of unacknowledged chunks. A sender that blocks on this limit does not notice a failed
-        // stream (see PacedGrpc), so it should rarely block.
-        all.put(
-                GrpcConfigKeys.Server.INSTALL_SNAPSHOT_REQUEST_ELEMENT_LIMIT_KEY,
-                Integer.toString(SNAPSHOT_PARTS_PER_SECOND));
-        // A chunk is acknowledged once it is on the follower's disk, and the last one after the whole file is fsynced
-        // and verified. The effective timeout is this value times the element limit: 40 s (Ratis: GrpcLogAppender). For
-        // that long, a follower that is connected but does not reply gets no other message either.
-        all.put(
-                GrpcConfigKeys.Server.INSTALL_SNAPSHOT_REQUEST_TIMEOUT_KEY,
-                millis(SNAPSHOT_PART_TIMEOUT_MILLIS / SNAPSHOT_PARTS_PER_SECOND));
         all.put(RaftServerConfigKeys.Rpc.REQUEST_TIMEOUT_KEY, millis(REQUEST_TIMEOUT_MILLIS));
         // Only calls a method we ignore; kept long so that it is not called indefinitelyy pause.
         all.put(RaftServerConfigKeys.Rpc.SLOWNESS_TIMEOUT_KEY, millis(60_000));
@@ -297,8 +290,8 @@ public record RatisSettings(
         // An election timer that overslept by this does not count: it was our own pause.
         all.put(RaftServerConfigKeys.SLEEP_DEVIATION_THRESHOLD_KEY, millis(300));
         all.put(RaftServerConfigKeys.STAGING_CATCHUP_GAP_KEY, "1000");
-        // Measured from the new member's last reply, so a slow snapshot transfer does not hit it. But fsyncing and
-        // verifying a large snapshot at the end takes seconds (see LogStateMachine#pause).
+        // Measured from the new member's last reply, so a slow snapshot transfer does not hit it. The time in which the
+        // member verifies the snapshot does not count either (see SnapshotTransfer).
         all.put(
                 RaftServerConfigKeys.STAGING_TIMEOUT_KEY,
                 millis(Math.max(STAGING_TIMEOUT_MILLIS, 3L * electionTimeoutMaxMillis)));
@@ -355,7 +348,7 @@ public record RatisSettings(
         all.put(
                 RaftServerConfigKeys.Snapshot.RETENTION_FILE_NUM_KEY,
                 Integer.toString(SnapshotDirectory.RETAINED_SNAPSHOTS));
-        // Ratis carries the file itself, in parts.
+        // The file itself is sent, in chunks (see SnapshotSender).
         all.put(RaftServerConfigKeys.Log.Appender.INSTALL_SNAPSHOT_ENABLED_KEY, "true");
         all.put(RaftServerConfigKeys.Log.Appender.SNAPSHOT_CHUNK_SIZE_MAX_KEY, bytes(snapshotPartBytes()));
     }

@@ -1,6 +1,8 @@
 package io.ringkv.raft;
 
 import io.ringkv.common.id.GroupId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.raft.snapshot.OutgoingSnapshots;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
@@ -13,7 +15,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -36,8 +37,7 @@ import org.slf4j.LoggerFactory;
  * Declares the callbacks of a {@link LogStateMachine}, and translates between them and Ratis' transactions and events.
  * It never touches the replicated state or its lock.
  *
- * <p>Only our own proposals enter the log. Ratis' port takes requests of Ratis' own client too; they are refused before they
- * are appended.
+ * <p>Only our own proposals enter the log; any other request is refused before it is appended.
  */
 public abstract class RatisStateMachine extends BaseStateMachine {
     private static final Logger LOG = LoggerFactory.getLogger(RatisStateMachine.class);
@@ -54,10 +54,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     /** Read in half a minute by a slow disk. */
     private static final long CHECKED_BYTES_MAX = 4L << 30;
 
-    /** Longer than a part of a snapshot takes. */
-    private static final long SENDING_NANOS = TimeUnit.MINUTES.toNanos(1);
-
-    private volatile long sentNanos = System.nanoTime() - SENDING_NANOS;
+    private final OutgoingSnapshots outgoing = new OutgoingSnapshots(NanoClock.system());
     private volatile TermIndex handedOver = TermIndex.INITIAL_VALUE;
     private volatile boolean toldToLeave;
     private volatile boolean leader;
@@ -114,7 +111,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
 
     /**
      * Verifies a snapshot that was just received. If there is no state to lose, a very large one is not verified first:
-     * that takes longer than the leader waits, and loading detects damage too.
+     * that takes longer than a leader of the first release waits, and loading detects damage too.
      */
     final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
         if (hasState || snapshot.file().toFile().length() <= CHECKED_BYTES_MAX) {
@@ -284,14 +281,9 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         }
     }
 
-    /** Records that a snapshot chunk is being sent to another member. */
-    public final void sendsPart() {
-        sentNanos = System.nanoTime();
-    }
-
-    /** Whether a snapshot is being sent to another member. */
-    final boolean isSending() {
-        return System.nanoTime() - sentNanos < SENDING_NANOS;
+    /** The snapshots that are being sent to other members. */
+    public final OutgoingSnapshots outgoingSnapshots() {
+        return outgoing;
     }
 
     @Override

@@ -34,6 +34,10 @@ public final class ListMachine extends LogStateMachine {
     /** Whether a supervisor would have seen the machine as stuck in a pause while a received snapshot was loading. */
     volatile boolean wasPausedWhileLoading;
 
+    /** Open while verifying a received snapshot takes long. */
+    public volatile CountDownLatch verifying = new CountDownLatch(0);
+
+    public final AtomicInteger verifications = new AtomicInteger();
     public final AtomicInteger waiting = new AtomicInteger();
     public final CompletableFuture<Throwable> logFailure = new CompletableFuture<>();
 
@@ -109,6 +113,8 @@ public final class ListMachine extends LogStateMachine {
 
     @Override
     protected void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException {
+        verifications.incrementAndGet();
+        waitFor(verifying);
         try {
             read(snapshot.file());
         } catch (IOException damaged) {

@@ -184,6 +184,20 @@ public final class SnapshotDirectory implements StateMachineStorage {
         return newest;
     }
 
+    /**
+     * Deletes what an interrupted transfer has written. A complete snapshot is left to {@link #recover}, because a failed
+     * installation may have removed the older ones. Any thread.
+     */
+    void discardPartial(String requestId) throws IOException {
+        // The id comes from the network, so it is compared with the names and never made into a path.
+        for (Path path : list(incoming)) {
+            if (nameOf(path).equals(INCOMING_PREFIX + requestId)
+                    && completeIn(path).isEmpty()) {
+                DurableFiles.deleteTree(path);
+            }
+        }
+    }
+
     private static List<Snapshot> completeIn(Path path) throws IOException {
         List<Snapshot> complete = new ArrayList<>();
         for (Snapshot snapshot : newestFirst(path)) {

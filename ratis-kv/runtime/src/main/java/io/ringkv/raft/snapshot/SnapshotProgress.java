@@ -51,6 +51,7 @@ public final class SnapshotProgress {
     private long newestIndex = -1;
     private long purgeableIndex = -1;
     private long returnedIndex = -1;
+    private long keptIndex = OutgoingSnapshots.NONE;
     private boolean hasFailed;
     private long failingSinceNanos;
     private volatile boolean isHopeless;
@@ -101,6 +102,14 @@ public final class SnapshotProgress {
         return requested || underWay;
     }
 
+    /**
+     * Keeps the log from the index of a snapshot that is being sent, because its receiver needs those entries next. One
+     * newer snapshot is taken as usual; a second one, which would purge them, only if memory demands it.
+     */
+    public void keepLogFrom(long index) {
+        keptIndex = index;
+    }
+
     /** Whether the machine should begin a snapshot, or look after the one it began. */
     private boolean wanted(boolean leads, boolean sends) {
         if (underWay) {
@@ -115,7 +124,8 @@ public final class SnapshotProgress {
                 && (requested
                         || hasFailed
                         || share.isTooLong(sends ? TIMES_WHILE_SENDING : 1)
-                        || schedule.due(entriesSince, bytesSince, ageMillis, lastBytes, leads)
+                        || (keptIndex >= newestIndex
+                                && schedule.due(entriesSince, bytesSince, ageMillis, lastBytes, leads))
                         || (!sends
                                 && schedule.dueForSmallState(entriesSince, bytesSince, ageMillis, lastBytes, leads)));
     }
@@ -220,7 +230,7 @@ public final class SnapshotProgress {
 
     /** Returns each purgeable index once, after making the purge safe; otherwise -1. */
     public long newPurgeable(Object group) {
-        if (purgeableIndex <= returnedIndex) {
+        if (purgeableIndex <= returnedIndex || purgeableIndex == keptIndex) {
             return -1;
         }
         try {

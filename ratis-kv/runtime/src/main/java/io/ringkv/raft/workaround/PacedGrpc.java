@@ -1,15 +1,13 @@
 package io.ringkv.raft.workaround;
 
-import io.ringkv.raft.RatisStateMachine;
 import io.ringkv.raft.replication.HandoverAppender;
 import io.ringkv.raft.replication.Replicator;
+import io.ringkv.raft.snapshot.SnapshotSender;
 import io.ringkv.raft.snapshot.TransferRate;
-import java.util.Iterator;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -17,15 +15,11 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Ratis' gRPC transport, except that snapshots are sent no faster than a {@link TransferRate} allows. Ratis itself sends them
- * as fast as the receiver takes them (Ratis: {@code GrpcLogAppender#installSnapshot}), which starves the writes of all shards
- * on both servers while a replica moves.
- *
- * <p>The place: each follower of each group has a thread of its own that takes one part of the snapshot after the other from an
- * iterable and sends it; that iterable is slowed down. On the receiving side it could not be done: the parts travel on the
- * connection that also carries the entries of all groups, so a receiver that takes them slowly holds up the entries.
+ * Ratis' gRPC transport, except that snapshots are sent by a {@link SnapshotSender}, no faster than a {@link TransferRate}
+ * allows, and that the {@link RaftPort} is restricted.
  *
  * <p>Named in the properties by its class, which Ratis makes itself (Ratis: {@code RpcType#valueOf}); the rate travels in the
  * parameters of the server.
@@ -75,14 +69,14 @@ public final class PacedGrpc implements RpcType {
     private static final class Appender extends HandoverAppender {
         private static final long LOST_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
-        private final TransferRate rate;
+        private final SnapshotSender snapshots;
 
         /** Since when sent entries have been unacknowledged with no request in flight; 0 = there are none. */
         private long missedSince;
 
         Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, TransferRate rate) {
             super(server, state, follower);
-            this.rate = rate;
+            this.snapshots = new SnapshotSender(this, rate);
         }
 
         /** Asked by the thread of this appender, several times a second. */
@@ -120,52 +114,13 @@ public final class PacedGrpc implements RpcType {
             }
         }
 
+        /** Sends the snapshot itself, and so blocks; Ratis, which asks before each request, is left with none to send. */
         @Override
-        public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
-                String requestId, SnapshotInfo snapshot) {
-            Iterable<InstallSnapshotRequestProto> parts = super.newInstallSnapshotRequests(requestId, snapshot);
-            return () -> paced(parts.iterator());
-        }
-
-        private Iterator<InstallSnapshotRequestProto> paced(Iterator<InstallSnapshotRequestProto> parts) {
-            return new Iterator<>() {
-                @Override
-                public boolean hasNext() {
-                    return parts.hasNext();
-                }
-
-                @Override
-                public InstallSnapshotRequestProto next() {
-                    checkReceiver();
-                    if (getServer().getStateMachine() instanceof RatisStateMachine machine) {
-                        machine.sendsPart();
-                    }
-                    InstallSnapshotRequestProto part = parts.next();
-                    try {
-                        rate.acquire(part.getSerializedSize());
-                    } catch (InterruptedException e) {
-                        // The appender was told to stop; it gives up this transfer and looks.
-                        Thread.currentThread().interrupt();
-                        throw new IllegalStateException("interrupted between parts of a snapshot", e);
-                    }
-                    checkReceiver();
-                    return part;
-                }
-            };
-        }
-
-        /**
-         * Aborts a transfer whose stream has failed. Ratis would keep writing chunks to the broken stream until too
-         * many are unacknowledged and then wait for their timeout, while the follower receives nothing (Ratis:
-         * {@code StreamObserverWithTimeout#acquire}).
-         */
-        private void checkReceiver() {
-            FollowerInfo.ErrorState errors = getFollower().getErrorState();
-            if (errors.getErrorCountToDelay() > 0) {
-                // Reading the error count consumes it, so add one to make the appender back off before it retries.
-                errors.updateErrorCount(true);
-                throw new IllegalStateException("the receiver of a snapshot failed");
+        public @Nullable SnapshotInfo shouldInstallSnapshot() {
+            if (super.shouldInstallSnapshot() != null) {
+                snapshots.catchUp();
             }
+            return null;
         }
     }
 }

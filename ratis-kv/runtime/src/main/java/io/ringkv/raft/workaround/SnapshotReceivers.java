@@ -1,7 +1,6 @@
 package io.ringkv.raft.workaround;
 
 import io.ringkv.raft.FollowerProgress;
-import io.ringkv.raft.RatisSettings;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -19,7 +18,7 @@ import java.util.Set;
  * <p>Not thread-safe.
  */
 final class SnapshotReceivers {
-    /** While a member makes the end of a snapshot durable it answers nothing, for up to 40 s (see {@link RatisSettings}). */
+    /** A member answers nothing while it fsyncs and verifies a snapshot that it has received. */
     static final long MOST_SILENT_MILLIS = 60_000;
 
     private final long checkMillis;

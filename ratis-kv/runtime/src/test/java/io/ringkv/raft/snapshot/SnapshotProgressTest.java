@@ -92,6 +92,36 @@ class SnapshotProgressTest {
         assertThat(written).isEqualTo(1);
     }
 
+    /** Guards against a second copy, after the entries that follow the first one were purged on schedule. */
+    @Test
+    void keepsTheLogFromASnapshotThatIsBeingSent() throws Exception {
+        Files.createDirectory(group.resolve("current"));
+        SnapshotProgress progress = new SnapshotProgress(
+                SnapshotDirectory.of(group),
+                new SnapshotSchedule(10, 1, 3_600_000),
+                new SnapshotPressure(1_000_000),
+                clock::get);
+        progress.startOver(-1);
+        progress.keepLogFrom(100);
+        for (long index = 100; index <= 400; index += 100) {
+            applyAndPoll(progress, index);
+        }
+        assertThat(written).isEqualTo(2);
+        assertThat(progress.newPurgeable("group")).isEqualTo(-1);
+
+        progress.keepLogFrom(OutgoingSnapshots.NONE);
+        applyAndPoll(progress, 500);
+        assertThat(progress.newPurgeable("group")).isEqualTo(200);
+    }
+
+    private void applyAndPoll(SnapshotProgress progress, long index) throws Exception {
+        progress.applied(index, 1_000);
+        progress.poll("group", false, false, () -> {
+            Path file = Files.writeString(group.resolve("new-" + ++written), "state");
+            return new RatisStateMachine.FinishedSnapshot(file, new LogPosition(1, index), 5);
+        });
+    }
+
     @Test
     void writesOneEarlyForASmallStateUnlessOneIsBeingSent() throws Exception {
         SnapshotProgress progress = new SnapshotProgress(

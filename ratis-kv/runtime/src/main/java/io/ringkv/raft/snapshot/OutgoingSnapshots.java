@@ -1,0 +1,58 @@
+package io.ringkv.raft.snapshot;
+
+import io.ringkv.common.time.NanoClock;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The snapshot transfers to the followers of one replica. A transfer that has succeeded is remembered for a minute,
+ * during which its receiver fetches the entries after the snapshot. Thread-safe.
+ */
+public final class OutgoingSnapshots {
+    /** The value of {@link #oldestIndex} without any transfer. */
+    public static final long NONE = Long.MAX_VALUE;
+
+    private static final long REMEMBERED_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private record Noted(TransferProgress progress, long nanos) {}
+
+    private final NanoClock clock;
+    private final Map<Long, Noted> transfers = new ConcurrentHashMap<>();
+
+    public OutgoingSnapshots(NanoClock clock) {
+        this.clock = clock;
+    }
+
+    /** Records progress. A running transfer repeats this several times a second. */
+    void note(long follower, TransferProgress progress) {
+        transfers.put(follower, new Noted(progress, clock.nanos()));
+    }
+
+    void failed(long follower) {
+        transfers.remove(follower);
+    }
+
+    /** The progress of the transfer to a follower; null if there is none. */
+    public @Nullable TransferProgress to(long follower) {
+        Noted noted = transfers.get(follower);
+        return noted == null || isOld(noted) ? null : noted.progress();
+    }
+
+    /** Index of the oldest snapshot that is being sent, whose receiver needs the log after it; or {@link #NONE}. */
+    public long oldestIndex() {
+        if (transfers.isEmpty()) {
+            return NONE;
+        }
+        transfers.values().removeIf(this::isOld);
+        return transfers.values().stream()
+                .mapToLong(noted -> noted.progress().index())
+                .min()
+                .orElse(NONE);
+    }
+
+    private boolean isOld(Noted noted) {
+        return clock.nanos() - noted.nanos() >= REMEMBERED_NANOS;
+    }
+}
