@@ -1,5 +1,6 @@
 package io.ringkv.cli.status;
 
+import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
 import io.ringkv.rpc.OperationStatus;
 import java.util.LinkedHashMap;
@@ -28,6 +29,9 @@ final class OperationView {
         object.put("reason", operation.getReason());
         object.put("cause", operation.getCause());
         object.put("waitsFor", operation.getWaitsFor());
+        boolean isCopying = operation.getTotalBytes() > 0;
+        object.put("sentBytes", isCopying ? operation.getSentBytes() : null);
+        object.put("totalBytes", isCopying ? operation.getTotalBytes() : null);
         return object;
     }
 
@@ -41,10 +45,18 @@ final class OperationView {
                     server(view, operation.getSource()),
                     server(view, operation.getTarget()),
                     operation.getStatus(),
-                    operation.getStep() + " (" + operation.getStepsDone() + "/" + operation.getStepsTotal() + ")",
+                    operation.getStep() + " (" + operation.getStepsDone() + "/" + operation.getStepsTotal() + ")"
+                            + copied(operation),
                     operation.getCause().isEmpty() ? operation.getReason() : operation.getCause());
         }
         return table;
+    }
+
+    /** The progress of the snapshot copy, to be appended to the step; empty if there is none. */
+    static String copied(OperationStatus operation) {
+        return operation.getTotalBytes() == 0
+                ? ""
+                : ", " + Sizes.bytes(operation.getSentBytes()) + " of " + Sizes.bytes(operation.getTotalBytes());
     }
 
     static String server(ClusterView view, long id) {

@@ -200,6 +200,7 @@ public final class StatusCommand extends InspectCommand {
                         + "  "
                         + OperationView.server(view, operation.getSource()) + " -> "
                         + OperationView.server(view, operation.getTarget()) + "  " + operation.getStep()
+                        + OperationView.copied(operation)
                         + (operation.getStatus().equals("RUNNING") ? "" : " " + operation.getStatus())));
         if (operations.size() > OPERATIONS_SHOWN) {
             console.line("  ... and " + (operations.size() - OPERATIONS_SHOWN) + " more; see ringkv op list");

@@ -56,6 +56,27 @@ final class OperationCommandsTest {
     }
 
     @Test
+    void aCopyShowsItsBytes() {
+        assertThat(CommandRun.of(client, "op", "list", "-o", "jsonl").out())
+                .contains("\"sentBytes\":null,\"totalBytes\":null");
+        OperationStatus copying = MOVE.toBuilder()
+                .setSentBytes(512L << 20)
+                .setTotalBytes(2L << 30)
+                .build();
+        client.status = status().addOperations(copying).build();
+        client.answers = question -> Answer.newBuilder()
+                .setOperations(Operations.newBuilder().addOperations(copying))
+                .build();
+
+        assertThat(CommandRun.of(client, "status").out()).contains("ADD, 512.0 MiB of 2.0 GiB");
+        assertThat(CommandRun.of(client, "op", "list").out()).contains("ADD (3/8), 512.0 MiB of 2.0 GiB");
+        assertThat(CommandRun.of(client, "op", "show", "12").out())
+                .contains("sentBytes   536870912", "totalBytes  2147483648");
+        assertThat(CommandRun.of(client, "status", "-o", "jsonl").out())
+                .contains("\"sentBytes\":536870912,\"totalBytes\":2147483648");
+    }
+
+    @Test
     void statusShowsProgressWithBars() {
         CommandRun run = CommandRun.of(client, "status");
 

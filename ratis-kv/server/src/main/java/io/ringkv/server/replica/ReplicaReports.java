@@ -5,6 +5,7 @@ import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftDivision;
+import io.ringkv.raft.snapshot.TransferProgress;
 import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
@@ -74,12 +75,20 @@ final class ReplicaReports {
             report.setConfigurationTerm(division.configurationTerm());
             report.setStagedServer(staged);
             for (FollowerProgress follower : division.followers()) {
-                report.addFollowers(FollowerReport.newBuilder()
-                        .setServerId(follower.id())
-                        .setMatchIndex(Math.max(0, follower.matchIndex()))
-                        .setSilentMillis(Math.max(0, follower.silentMillis())));
+                report.addFollowers(reportOf(follower, division));
             }
         }
+    }
+
+    private static FollowerReport reportOf(FollowerProgress follower, RaftDivision division) {
+        TransferProgress transfer = division.machine().outgoingSnapshots().to(follower.id());
+        return FollowerReport.newBuilder()
+                .setServerId(follower.id())
+                .setMatchIndex(Math.max(0, follower.matchIndex()))
+                .setSilentMillis(Math.max(0, follower.silentMillis()))
+                .setSnapshotSentBytes(transfer == null ? 0 : transfer.sentBytes())
+                .setSnapshotTotalBytes(transfer == null ? 0 : transfer.totalBytes())
+                .build();
     }
 
     private static void addDigests(ReplicaReport.Builder report, @Nullable ReplicaDigests digests) {

@@ -29,6 +29,7 @@ import io.ringkv.manager.state.command.SetReplicationFactor;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.SuspicionReport;
 import java.util.ArrayList;
@@ -116,10 +117,9 @@ public final class AdminHandler {
                             () -> StateQueries.ringAt(
                                     state, question.getRingAt().getRingEpoch());
                         case OPERATIONS -> {
-                            Map<Long, String> waits =
-                                    leading.operationController().waits();
+                            List<OperationStatus> running = OperationStatuses.running(state, leading);
                             yield () -> StateQueries.operations(
-                                    state, waits, question.getOperations().getNumber());
+                                    state, running, question.getOperations().getNumber());
                         }
                         case PLAN -> {
                             PlacementView view = leading.placementView();

@@ -1,12 +1,20 @@
 package io.ringkv.manager.control.admin;
 
+import io.ringkv.manager.control.ClusterController;
+import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Requester;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.OperationStatus;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /** Converts operations to their status messages. Stateless. */
 final class OperationStatuses {
@@ -14,11 +22,43 @@ final class OperationStatuses {
     private OperationStatuses() {}
 
     /**
-     * The message of an operation.
+     * The running operations in order, with what the leading manager observes of them. Only on the control thread.
      *
-     * @param waitsFor what it waits for now, as human-readable text; empty if that is not known
+     * @param controller null if this manager does not lead
      */
-    static OperationStatus toMessage(Operation operation, String waitsFor) {
+    static List<OperationStatus> running(ClusterState state, @Nullable ClusterController controller) {
+        Map<Long, String> waits =
+                controller == null ? Map.of() : controller.operationController().waits();
+        List<OperationStatus> running = new ArrayList<>();
+        state.operations().running().forEach((number, operation) -> {
+            FollowerReport target = controller == null
+                    ? FollowerReport.getDefaultInstance()
+                    : copyTarget(state, operation, controller.heartbeats());
+            running.add(toMessage(operation).toBuilder()
+                    .setWaitsFor(waits.getOrDefault(number, ""))
+                    .setSentBytes(target.getSnapshotSentBytes())
+                    .setTotalBytes(target.getSnapshotTotalBytes())
+                    .build());
+        });
+        return running;
+    }
+
+    /** What the shard's leader reports of the replica that is being added; the default instance if nothing. */
+    private static FollowerReport copyTarget(ClusterState state, Operation operation, HeartbeatCache heartbeats) {
+        ManagedShard shard = state.shards().get(operation.order().shard());
+        HeartbeatCache.Leader leader =
+                shard == null || operation.step() != OperationStep.ADD ? null : heartbeats.leaderOf(shard);
+        List<FollowerReport> followers =
+                leader == null ? List.of() : leader.report().getFollowersList();
+        return followers.stream()
+                .filter(follower -> follower.getServerId()
+                        == operation.order().requireTarget().value())
+                .findFirst()
+                .orElse(FollowerReport.getDefaultInstance());
+    }
+
+    /** The message of an operation, as far as it is in the replicated state. */
+    static OperationStatus toMessage(Operation operation) {
         OperationOrder order = operation.order();
         List<OperationStep> course = course(order.kind());
         OperationStatus.Builder message = OperationStatus.newBuilder()
@@ -32,8 +72,7 @@ final class OperationStatuses {
                 .setStepsTotal(course.size())
                 .setStepsDone(stepsDone(operation, course))
                 .setAttempt(operation.attempt())
-                .setCause(operation.cause())
-                .setWaitsFor(waitsFor);
+                .setCause(operation.cause());
         if (order.source() != null) {
             message.setSource(order.source().value());
         }

@@ -12,6 +12,7 @@ import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.event.EventText;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.HistoryEvent;
+import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.Operations;
 import io.ringkv.rpc.RingHistory;
 import io.ringkv.rpc.RingHistoryQuestion;
@@ -20,7 +21,6 @@ import io.ringkv.rpc.SuspicionReport;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 
 /** Answers queries about the replicated state. Pure, and may be slow: do not run it on the control thread. */
 public final class StateQueries {
@@ -73,20 +73,20 @@ public final class StateQueries {
     /**
      * Operations that run, and those of the past that are kept.
      *
-     * @param waits by number, what each running one waits for
+     * @param running from {@link OperationStatuses#running}
      * @param number only this one; 0 for all
      * @throws RingKvException {@code NOT_FOUND} if there is none of this number
      */
-    static Answer operations(ClusterState state, Map<Long, String> waits, long number) {
-        List<Operation> all = new ArrayList<>(state.operations().running().values());
+    static Answer operations(ClusterState state, List<OperationStatus> running, long number) {
+        List<OperationStatus> all = new ArrayList<>(running);
         state.operations().finished().stream()
                 .sorted(Comparator.comparingLong(Operation::number))
+                .map(OperationStatuses::toMessage)
                 .forEach(all::add);
         Operations.Builder told =
                 Operations.newBuilder().setPaused(state.operations().paused());
         all.stream()
-                .filter(operation -> number == 0 || operation.number() == number)
-                .map(operation -> OperationStatuses.toMessage(operation, waits.getOrDefault(operation.number(), "")))
+                .filter(operation -> number == 0 || operation.getNumber() == number)
                 .forEach(told::addOperations);
         if (number != 0 && told.getOperationsCount() == 0) {
             throw noOperation(number);

@@ -87,12 +87,7 @@ public final class StatusReport {
         }
         state.servers().values().forEach(server -> status.addServers(server(server)));
         state.shards().values().forEach(shard -> status.addShards(shard(shard)));
-        Map<Long, String> waits =
-                controller == null ? Map.of() : controller.operationController().waits();
-        state.operations()
-                .running()
-                .forEach((number, operation) ->
-                        status.addOperations(OperationStatuses.toMessage(operation, waits.getOrDefault(number, ""))));
+        status.addAllOperations(OperationStatuses.running(state, controller));
         status.setOperationsPaused(state.operations().paused());
         if (controller != null) {
             status.setObservedMillis(controller.observedMillis())
