@@ -14,7 +14,7 @@ build_is_fresh() { # root, marker
 }
 
 # Runs a command while nothing else builds in this tree, waiting for its turn. The command must not inherit the lock:
-# a server that it starts would hold it for ever.
+# a server that it starts would hold it forever.
 build_alone() { # root, command
   local root=$1
   shift

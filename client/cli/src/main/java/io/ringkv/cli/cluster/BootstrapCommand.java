@@ -35,7 +35,8 @@ import picocli.CommandLine.Option;
         description = "Create a cluster from running managers that do not belong to one yet. Safe to repeat.",
         footer = {
             "",
-            "On machines with few cores, fewer shards are faster. The number of shards cannot be " + "changed later.",
+            "On machines with few cores, fewer shards are faster. The number of shards",
+            "cannot be changed later.",
             "",
             "Example:",
             "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400 --servers 3"

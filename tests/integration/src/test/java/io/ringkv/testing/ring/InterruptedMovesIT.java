@@ -20,7 +20,7 @@ final class InterruptedMovesIT {
 
     /** Of each kind of interruption the one that leaves most to do for those who go on; in one JVM. */
     @Test
-    void aMoveEndsWhoeverIsKilledInItsMiddle() {
+    void aMoveEndsWhicheverMemberIsKilledInItsMiddle() {
         try (InterruptedMoves moves = new InterruptedMoves(root, new EmbeddedLauncher())) {
             moves.interrupt(InterruptedStep.ADD, Moment.BEFORE, Victim.TARGET);
             moves.interrupt(InterruptedStep.REMOVE, Moment.AFTER, Victim.SHARD_LEADER);
@@ -34,7 +34,7 @@ final class InterruptedMovesIT {
     @ParameterizedTest
     @EnumSource
     @Tag("soak")
-    void aMoveEndsWhoeverIsKilledAt(InterruptedStep step) {
+    void aMoveEndsWhicheverMemberIsKilledAt(InterruptedStep step) {
         interruptAll(step, new EmbeddedLauncher());
     }
 
