@@ -317,11 +317,13 @@
 # Environment: RINGKV_STOP_TIMEOUT
 #stop-timeout: 5s
 
-# Number of network threads for all connections. One thread batches best; add more only if it is
-# saturated.
-# Value: a whole number, 1 to 64; in threads
+# Number of network threads. Each connection is served by one of them. 0 means one for every two
+# cores, at least 1 and at most 16.
+# Too small: busy network threads limit the throughput while cores are idle
+# Too large: smaller batches, so each request takes more CPU time
+# Value: a whole number, 0 to 64; in threads
 # Environment: RINGKV_EVENT_LOOP_THREADS
-#event-loop-threads: 1
+#event-loop-threads: 0
 
 # File whose content changes at every boot of the host. After a crash it shows whether only this
 # process died, or the host went down and lost data that was not fsynced. If the file is missing, a

@@ -2,11 +2,11 @@ package io.ringkv.server.barrier;
 
 import io.ringkv.common.id.GroupId;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
  * Tracks shards whose last confirmation round failed: since when, and whether a voter had a higher term. Decides when a
- * leader that cannot confirm its leadership must step down. Pure; not thread-safe.
+ * leader that cannot confirm its leadership must step down. Thread-safe; only failed rounds take its lock.
  */
 final class FailedRoundTracker {
     /**
@@ -20,7 +20,7 @@ final class FailedRoundTracker {
     private record Failure(long term, boolean conclusive, long sinceNanos, long lastNanos) {}
 
     private final long stepDownAfterNanos;
-    private final Map<GroupId, Failure> failures = new TreeMap<>();
+    private final Map<GroupId, Failure> failures = new ConcurrentSkipListMap<>();
 
     /** @param stepDownAfterMillis how long a leader may go on failing */
     FailedRoundTracker(long stepDownAfterMillis) {
@@ -38,7 +38,11 @@ final class FailedRoundTracker {
 
     /** The shard's leader was confirmed, or it does not lead any more. */
     void forget(GroupId group) {
-        failures.remove(group);
+        if (failures.containsKey(group)) {
+            synchronized (this) {
+                failures.remove(group);
+            }
+        }
     }
 
     /**
@@ -52,7 +56,7 @@ final class FailedRoundTracker {
      * @param nowNanos when it failed
      * @return whether the leader has failed for so long that it must step down; the count is then reset
      */
-    boolean failed(GroupId group, long term, boolean conclusive, long startedNanos, long nowNanos) {
+    synchronized boolean failed(GroupId group, long term, boolean conclusive, long startedNanos, long nowNanos) {
         Failure failure = failures.get(group);
         long sinceNanos = startedNanos;
         if (failure != null && failure.term() == term && startedNanos - failure.lastNanos() <= stepDownAfterNanos) {

@@ -67,11 +67,13 @@ import org.slf4j.LoggerFactory;
  * BarrierSettings#deposeAfterMillis()} steps down: Ratis itself does not check for a majority while a new voter is being
  * caught up, and a voter in a higher term whom the leader reaches here but not through Ratis would never depose it.
  *
- * <p>Threading: all state belongs to one event loop; {@link #confirm} may be called by any thread.
+ * <p>Threading: rounds and waiting reads belong to one event loop; {@link #confirm} may be called by any thread. A
+ * server with several loops has a barrier on each ({@link #onLoop}).
  */
 public final class TermBarrier implements ReadBarrier {
     private static final Logger LOG = LoggerFactory.getLogger(TermBarrier.class);
 
+    private final Supplier<ByteString> cluster;
     private final ServerId self;
     private final ScheduledExecutorService loop;
     private final NanoClock clock;
@@ -79,8 +81,8 @@ public final class TermBarrier implements ReadBarrier {
     private final BarrierMetrics metrics;
     private final RoundSender sender;
 
-    /** Number of admitted reads that are not answered yet; updated from any thread. */
-    private final AtomicInteger waiters = new AtomicInteger();
+    /** Number of admitted reads that are not answered yet, in all barriers of the server. */
+    private final AtomicInteger waiters;
 
     /**
      * Reads that wait for the next round of their shard. More than one batch when a replica was closed and opened again
@@ -114,13 +116,47 @@ public final class TermBarrier implements ReadBarrier {
             NanoClock clock,
             BarrierSettings settings,
             MeterRegistry registry) {
+        this(
+                cluster,
+                self,
+                loop,
+                peers,
+                clock,
+                settings,
+                new BarrierMetrics(registry),
+                new AtomicInteger(),
+                new FailedRoundTracker(settings.deposeAfterMillis()));
+    }
+
+    private TermBarrier(
+            Supplier<ByteString> cluster,
+            ServerId self,
+            ScheduledExecutorService loop,
+            PeerConfirmations peers,
+            NanoClock clock,
+            BarrierSettings settings,
+            BarrierMetrics metrics,
+            AtomicInteger waiters,
+            FailedRoundTracker failedRounds) {
+        this.cluster = cluster;
         this.self = self;
         this.loop = loop;
         this.clock = clock;
         this.settings = settings;
-        this.metrics = new BarrierMetrics(registry);
-        this.failedRounds = new FailedRoundTracker(settings.deposeAfterMillis());
+        this.metrics = metrics;
+        this.waiters = waiters;
+        this.failedRounds = failedRounds;
         this.sender = new RoundSender(cluster, self, loop, peers, clock, settings, metrics, new RoundEvents());
+    }
+
+    /**
+     * Creates a barrier for another event loop of the same server. It runs its own rounds, but shares the limit on
+     * waiting reads and the record of failed rounds: a leader that one loop confirms does not step down for another.
+     *
+     * @param otherPeers confined to the other loop
+     */
+    public TermBarrier onLoop(ScheduledExecutorService otherLoop, PeerConfirmations otherPeers) {
+        return new TermBarrier(cluster, self, otherLoop, otherPeers, clock, settings, metrics, waiters, failedRounds);
     }
 
     @Override

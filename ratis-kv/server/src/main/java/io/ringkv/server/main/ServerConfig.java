@@ -102,7 +102,8 @@ public record ServerConfig(
     }
     /** Creates the configuration from settings. */
     public static ServerConfig of(Config config) {
-        return of(config, () -> EventLoops.start(config.get(ServerSettings.EVENT_LOOP_THREADS), "server-loop"));
+        int loops = ServerSettings.eventLoops(config, Runtime.getRuntime().availableProcessors());
+        return of(config, () -> EventLoops.start(loops, "server-loop"));
     }
 
     /** Creates the configuration from settings, with the given event loops. */

@@ -35,6 +35,7 @@ import io.ringkv.server.agent.ServerClusterService;
 import io.ringkv.server.agent.ServerVitals;
 import io.ringkv.server.agent.ShardMapFile;
 import io.ringkv.server.barrier.GrpcPeerConfirmations;
+import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.barrier.TermBarrier;
 import io.ringkv.server.barrier.TermConfirmationService;
 import io.ringkv.server.batch.BatchMetrics;
@@ -143,8 +144,8 @@ public final class ServerProcess implements AutoCloseable {
         PeerAddresses peerAddresses = new PeerAddresses();
         maps.addListener(() -> maps.current().ifPresent(peerAddresses::update));
         GrpcPeerConfirmations peers = closing.add(new GrpcPeerConfirmations(loops, loop, peerAddresses));
-        TermBarrier barrier = closing.add(
-                new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters));
+        TermBarrier first = new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters);
+        ReadBarrier barrier = Barriers.onAllLoops(first, loop, loops, peerAddresses, closing);
         PeerContactTimes contacts =
                 Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
         peerListener.serve(
@@ -247,7 +248,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private KvService newKv(
-            EventLoops loops, TermBarrier barrier, Freshness freshness, ScheduledThreadPoolExecutor timer) {
+            EventLoops loops, ReadBarrier barrier, Freshness freshness, ScheduledThreadPoolExecutor timer) {
         ThreadPoolExecutor heavyReads = Pools.heavyReads("server-reads");
         closing.add(() -> Threads.end(heavyReads));
         ShardBatchers batchers = new ShardBatchers(

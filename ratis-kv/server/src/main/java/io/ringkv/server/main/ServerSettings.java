@@ -2,6 +2,7 @@ package io.ringkv.server.main;
 
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.ByteSize;
+import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
@@ -13,6 +14,8 @@ import java.util.List;
 
 /** The settings of a KV server. {@code conf/server.yaml} and {@code --help} are generated from these definitions. */
 public final class ServerSettings {
+    private static final int AUTOMATIC_EVENT_LOOPS_MAX = 16;
+
     static final Setting<Path> DATA = Setting.of(
             "data",
             SettingTypes.path(),
@@ -284,7 +287,16 @@ public final class ServerSettings {
                     Duration.ofSeconds(5),
                     "Maximum time for transferring leadership during a graceful shutdown.")
             .withEffects("clients notice the shutdown", "the shutdown is slow when no other replica can lead");
-    static final Setting<Integer> EVENT_LOOP_THREADS = ProcessSettings.EVENT_LOOP_THREADS;
+    static final Setting<Integer> EVENT_LOOP_THREADS = Setting.of(
+                    ProcessSettings.EVENT_LOOP_THREADS.key(),
+                    SettingTypes.integer(0, 64),
+                    0,
+                    "Number of network threads. Each connection is served by one of them. 0 means one for every two"
+                            + " cores, at least 1 and at most " + AUTOMATIC_EVENT_LOOPS_MAX + ".")
+            .withUnit("threads")
+            .withEffects(
+                    "busy network threads limit the throughput while cores are idle",
+                    "smaller batches, so each request takes more CPU time");
 
     private static final Settings ALL = Settings.of(
             DATA,
@@ -335,5 +347,11 @@ public final class ServerSettings {
     /** All settings, in the order of the configuration file. */
     public static Settings all() {
         return ALL;
+    }
+
+    /** The number of event loops. By default they get half of the cores; the rest is left to Raft and the stores. */
+    public static int eventLoops(Config config, int cores) {
+        int configured = config.get(EVENT_LOOP_THREADS);
+        return configured > 0 ? configured : Math.max(1, Math.min(AUTOMATIC_EVENT_LOOPS_MAX, cores / 2));
     }
 }

@@ -60,6 +60,36 @@ class BarrierTimeTest {
     }
 
     @Test
+    void aSuccessOnAnotherLoopResetsTheFailures() {
+        AskedPeers otherPeers = new AskedPeers();
+        TermBarrier onOtherLoop = fixture.barrier.onLoop(fixture.loop, otherPeers);
+        fixture.read(replica);
+        fixture.loop.advanceMillis(800);
+
+        ReadProbe read = new ReadProbe();
+        onOtherLoop.confirm(replica, read);
+        fixture.loop.run();
+        fixture.confirm(otherPeers.takeOne());
+        read.assertServed();
+
+        fixture.read(replica);
+        fixture.loop.advanceMillis(800);
+        assertThat(replica.stepDowns()).isEmpty();
+    }
+
+    @Test
+    void theLimitOnWaitingReadsCoversAllLoops() {
+        for (int i = 0; i < BarrierFixture.WAITERS_MAX; i++) {
+            fixture.arrive(replica);
+        }
+        ReadProbe read = new ReadProbe();
+
+        fixture.barrier.onLoop(new ManualLoop(), new AskedPeers()).confirm(replica, read);
+
+        read.assertRefused(ErrorCode.OVERLOADED);
+    }
+
+    @Test
     void twoFailuresAnHourApartAreNotConsecutive() {
         fixture.read(replica);
         fixture.loop.advanceMillis(800);

@@ -41,6 +41,16 @@ final class ServerSettingsTest {
         assertThat(config.batch().lingerNanos()).isEqualTo(2_000_000);
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 1, 1", "0, 2, 1", "0, 4, 2", "0, 16, 8", "0, 128, 16", "1, 16, 1", "4, 2, 4"})
+    void eventLoopsFollowTheCoresUnlessTheyAreSet(String setting, int cores, int expected) {
+        Config config = new ConfigLoader(ServerSettings.all())
+                .flags(Map.of("event-loop-threads", setting))
+                .load();
+
+        assertThat(ServerSettings.eventLoops(config, cores)).isEqualTo(expected);
+    }
+
     @Test
     void electionTimeoutsThatContradictEachOtherAreRefused() {
         Config config = new ConfigLoader(ServerSettings.all())

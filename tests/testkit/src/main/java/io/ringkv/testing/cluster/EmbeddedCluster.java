@@ -10,7 +10,6 @@ import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.process.ProcessAddresses;
-import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.server.main.ServerConfig;
@@ -170,7 +169,8 @@ public final class EmbeddedCluster implements AutoCloseable {
         settings.put("raft.election-timeout-max", options.electionTimeoutMaxMillis() + "ms");
         settings.putAll(options.serverSettings());
         Config config = new ConfigLoader(ServerSettings.all()).flags(settings).load();
-        int loops = config.get(ProcessSettings.EVENT_LOOP_THREADS);
+        // The servers share the cores of this machine, so each gets one loop unless the options ask for more.
+        int loops = ServerSettings.eventLoops(config, 1);
         ServerProcess server = start.apply(ServerConfig.of(config, () -> links.loops(name, loops)));
         links.add(name, server.id().toString(), server.addresses());
         return server;
