@@ -17,12 +17,17 @@ record Layers(@Nullable WriteBuffer overlay, WriteBuffer buffer, StoreHandle sto
 
     /** The record of an internal key, or null. */
     byte @Nullable [] get(byte[] key) {
-        byte[] found = overlay == null ? null : overlay.get(key);
-        if (found != null) {
-            return ChangeSet.isTombstone(found) ? null : found;
+        byte[] found = onHeap(key);
+        if (found == null) {
+            return store.store().get(key);
         }
-        found = buffer.get(key);
-        return found != null ? found : store.store().get(key);
+        return ChangeSet.isTombstone(found) ? null : found;
+    }
+
+    /** The record or tombstone of an internal key; null if only the store knows. */
+    byte @Nullable [] onHeap(byte[] key) {
+        byte[] found = overlay == null ? null : overlay.get(key);
+        return found != null ? found : buffer.get(key);
     }
 
     /** A cursor before the first key at or after {@code from}. */

@@ -26,6 +26,15 @@ public interface ShardReader {
     @Nullable
     List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit);
 
+    /**
+     * Like {@link #multiGet}, but never touches the store and never waits, so an event loop may call it. The other
+     * methods that read records may wait for the disk.
+     *
+     * @return null if the heap alone cannot answer, or if the records exceed the limit
+     */
+    @Nullable
+    List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit);
+
     /** One page in unsigned byte order of the keys. */
     ScanPage scan(ScanRange range);
 

@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
@@ -9,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -43,15 +45,29 @@ final class StateReader implements ShardReader {
     @Override
     public @Nullable List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) {
         return guarded(() -> visible.<@Nullable List<@Nullable StoredRecord>>readConsistently(
-                view -> getAll(view, keys, byteLimit)));
+                view -> getAll(view, keys, byteLimit, false)));
     }
 
-    private static @Nullable List<@Nullable StoredRecord> getAll(StateView view, List<byte[]> keys, long byteLimit) {
+    @Override
+    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+        Function<StateView, @Nullable List<@Nullable StoredRecord>> read = view -> getAll(view, keys, byteLimit, true);
+        return guarded(() -> keys.size() == 1
+                ? visible.<@Nullable List<@Nullable StoredRecord>>readOne(read)
+                : visible.tryReadConsistently(read));
+    }
+
+    private static @Nullable List<@Nullable StoredRecord> getAll(
+            StateView view, List<byte[]> keys, long byteLimit, boolean heapOnly) {
         List<@Nullable StoredRecord> records = new ArrayList<>(keys.size());
         long bytes = 0;
         int found = 0;
         for (byte[] key : keys) {
-            StoredRecord record = stored(key, view.record(InternalKey.data(key)));
+            byte[] internalKey = InternalKey.data(key);
+            byte[] encoded = heapOnly ? view.onHeap(internalKey) : view.record(internalKey);
+            if (heapOnly && encoded == null) {
+                return null;
+            }
+            StoredRecord record = stored(key, encoded);
             records.add(record);
             if (record != null) {
                 found++;
@@ -65,7 +81,7 @@ final class StateReader implements ShardReader {
     }
 
     private static @Nullable StoredRecord stored(byte[] key, byte @Nullable [] bytes) {
-        if (bytes == null) {
+        if (bytes == null || ChangeSet.isTombstone(bytes)) {
             return null;
         }
         DataRecord record = DataRecord.parse(bytes);

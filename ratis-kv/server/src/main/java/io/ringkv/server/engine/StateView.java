@@ -61,6 +61,12 @@ record StateView(
         return ChangeSet.isTombstone(found) ? null : found;
     }
 
+    /** The record or tombstone of an internal key; null if only the store knows. */
+    byte @Nullable [] onHeap(byte[] key) {
+        byte[] found = pending.get(key);
+        return found != null ? found : layers.onHeap(key);
+    }
+
     /** A cursor before the first key at or after {@code from}. */
     StoreCursor cursor(byte[] from) {
         return MergedCursor.of(new PendingCursor(pending.map().tailMap(from, true)), layers.cursor(from));

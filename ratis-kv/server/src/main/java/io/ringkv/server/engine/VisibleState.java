@@ -152,6 +152,13 @@ final class VisibleState {
         }
     }
 
+    /** Reads several keys from one state without ever waiting; null if an entry became visible meanwhile. */
+    <T> @Nullable T tryReadConsistently(Function<StateView, @Nullable T> read) {
+        long stamp = lock.tryOptimisticRead();
+        T result = this.<@Nullable T>readOne(read);
+        return lock.validate(stamp) ? result : null;
+    }
+
     private StateView acquire() {
         while (true) {
             StateView newest = view();

@@ -15,11 +15,10 @@ import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.frontend.codec.FrameMarshallers;
 import io.ringkv.server.frontend.codec.WireBuffer;
 import io.ringkv.server.frontend.read.Freshness;
-import io.ringkv.server.frontend.read.HeavyReadQueue;
 import io.ringkv.server.frontend.read.ReadExecutor;
+import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.frontend.read.RevisionWaits;
 import io.ringkv.server.replica.ReplicaHost;
-import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +34,7 @@ public final class KvService {
     private final Handshake handshake;
     private final ClientStreams streams;
     private final RevisionWaits revisionWaits;
+    private final ReadExecutor reads;
     private final ShardBatchers batchers;
     private final ReplicaHost host;
 
@@ -50,8 +50,13 @@ public final class KvService {
                 parts.software(),
                 parts.settings(),
                 () -> ringEpoch(parts.shardMaps()));
-        ReadExecutor reads = new ReadExecutor(
-                context, parts.barrier(), revisionWaits, new HeavyReadQueue(parts.heavyReads()), parts.freshness());
+        this.reads = new ReadExecutor(
+                context,
+                parts.barrier(),
+                revisionWaits,
+                parts.readThreads(),
+                task -> EventLoops.running(loops).execute(task),
+                parts.freshness());
         this.dispatcher = new RequestDispatcher(context, parts.host(), parts.batchers(), reads, parts.disk());
     }
 
@@ -62,7 +67,7 @@ public final class KvService {
      * @param host replicas
      * @param batchers where writes go
      * @param barrier where linearizable reads go
-     * @param heavyReads a few threads for scans and large multi-gets
+     * @param readThreads threads for reads that may touch the disk
      * @param freshness age of unconfirmed state
      * @param shardMaps newest shard map
      * @param cluster cluster of the server, null before it has joined one
@@ -78,7 +83,7 @@ public final class KvService {
             ReplicaHost host,
             ShardBatchers batchers,
             ReadBarrier barrier,
-            Executor heavyReads,
+            ReadThreads readThreads,
             Freshness freshness,
             ShardMapSource shardMaps,
             Supplier<@Nullable ClusterId> cluster,
@@ -153,6 +158,7 @@ public final class KvService {
     public void sweep() {
         batchers.sweep(host);
         revisionWaits.sweep();
+        reads.sweep();
     }
 
     /** Tells clients that there is a newer shard map. */

@@ -1,6 +1,8 @@
 package io.ringkv.server.main;
 
 import io.ringkv.process.Threads;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -9,10 +11,9 @@ import java.util.concurrent.TimeUnit;
 final class Pools {
     private Pools() {}
 
-    /** A small pool for scans and multi-gets. The frontend bounds its queue. */
-    static ThreadPoolExecutor heavyReads(String name) {
-        int threads = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-        return started(threads, name);
+    /** Starts a thread when none is idle, and ends it after a minute without work. The frontend bounds the tasks. */
+    static ExecutorService reads(String name) {
+        return Executors.newCachedThreadPool(Threads.named(name));
     }
 
     /** A single thread. Its users bound the queue: engines do so with the snapshot permit. */

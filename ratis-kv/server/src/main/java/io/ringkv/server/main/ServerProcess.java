@@ -39,6 +39,7 @@ import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.barrier.TermBarrier;
 import io.ringkv.server.barrier.TermConfirmationService;
 import io.ringkv.server.batch.BatchMetrics;
+import io.ringkv.server.batch.DelayTimer;
 import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ShardBatchers;
@@ -53,6 +54,7 @@ import io.ringkv.server.frontend.KvService;
 import io.ringkv.server.frontend.ServingState;
 import io.ringkv.server.frontend.read.Freshness;
 import io.ringkv.server.frontend.read.ProvenFreshness;
+import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.identity.ServerIdentity;
 import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.log.LogFormat;
@@ -65,6 +67,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -249,8 +252,11 @@ public final class ServerProcess implements AutoCloseable {
 
     private KvService newKv(
             EventLoops loops, ReadBarrier barrier, Freshness freshness, ScheduledThreadPoolExecutor timer) {
-        ThreadPoolExecutor heavyReads = Pools.heavyReads("server-reads");
-        closing.add(() -> Threads.end(heavyReads));
+        ExecutorService reads = Pools.reads("server-reads");
+        closing.add(() -> Threads.end(reads));
+        DelayTimer delays = (delayNanos, task) -> {
+            var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+        };
         ShardBatchers batchers = new ShardBatchers(
                 config.batch(),
                 new LogEntryWriter(id(), wallClock),
@@ -258,9 +264,7 @@ public final class ServerProcess implements AutoCloseable {
                 new GroupCommit(
                         config.batch(),
                         clock,
-                        (delayNanos, task) -> {
-                            var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
-                        },
+                        delays,
                         task -> EventLoops.running(loops.group()).execute(task)),
                 new BatchMetrics(meters));
         closing.add(batchers::close);
@@ -269,7 +273,7 @@ public final class ServerProcess implements AutoCloseable {
                 parts.replicas(host),
                 batchers,
                 parts.barrier(barrier),
-                heavyReads,
+                ReadThreads.forCores(Runtime.getRuntime().availableProcessors(), reads, delays),
                 freshness,
                 () -> maps.current().orElse(null),
                 this::clusterId,

@@ -30,6 +30,11 @@ final class ClosedShardReader implements ShardReader {
     }
 
     @Override
+    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+        throw closed();
+    }
+
+    @Override
     public ScanPage scan(ScanRange range) {
         throw closed();
     }

@@ -80,7 +80,7 @@ class EngineBufferRaceTest {
     private void get(ShardReader reader) {
         for (long i = 0; !stop; i++) {
             long before = applied;
-            long seen = number(reader.get(ShardFixture.utf8(key(i))));
+            long seen = number(Reads.getHeapFirst(reader, ShardFixture.utf8(key(i))));
             assertThat(seen % KEYS).isEqualTo(i % KEYS);
             assertThat(seen).isGreaterThan(before - KEYS);
         }

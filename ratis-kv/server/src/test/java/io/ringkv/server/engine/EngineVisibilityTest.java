@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -84,6 +85,23 @@ class EngineVisibilityTest {
         }
     }
 
+    @Test
+    void theHeapAnswersOnlyIfItHasAllKeys() throws Exception {
+        try (EngineFixture fixture = new EngineFixture(directory, new MemoryStoreProvider(), 100_000, 1, 10, null)) {
+            fixture.applyUpTo(1);
+            apply(fixture, ShardFixture.created(), 1);
+            ShardReader reader = fixture.engine.reader();
+            byte[] written = ShardFixture.utf8("key0");
+            byte[] other = ShardFixture.utf8("other");
+
+            assertThat(reader.multiGetFromHeap(List.of(written, ShardFixture.utf8("key1")), 100))
+                    .extracting(EngineVisibilityTest::number)
+                    .containsExactly(1L, 1L);
+            assertThat(reader.multiGetFromHeap(List.of(other), 100)).isNull();
+            assertThat(reader.multiGetFromHeap(List.of(written, other), 100)).isNull();
+        }
+    }
+
     /** One entry: odd keys by one batch, even keys by operations of their own, one key comes and goes. */
     private void apply(EngineFixture fixture, ShardFixture writer, long index) throws Exception {
         MessageLite[] odd = new MessageLite[KEYS / 2];
@@ -115,7 +133,7 @@ class EngineVisibilityTest {
     private void readOneByOne(ShardReader reader) {
         long newest = published.get();
         for (byte[] key : keys) {
-            long seen = number(reader.get(key));
+            long seen = number(Reads.getHeapFirst(reader, key));
             assertThat(seen).isGreaterThanOrEqualTo(newest);
             newest = seen;
         }
@@ -123,7 +141,9 @@ class EngineVisibilityTest {
 
     private void readMany(ShardReader reader) {
         long before = Math.max(1, published.get());
-        List<@Nullable StoredRecord> records = Objects.requireNonNull(reader.multiGet(keys, Long.MAX_VALUE));
+        List<@Nullable StoredRecord> onHeap = reader.multiGetFromHeap(keys, Long.MAX_VALUE);
+        List<@Nullable StoredRecord> records =
+                onHeap != null ? onHeap : Objects.requireNonNull(reader.multiGet(keys, Long.MAX_VALUE));
         long seen = number(records.get(0));
         assertThat(records).allMatch(record -> number(record) == seen);
         assertThat(seen).isGreaterThanOrEqualTo(before);

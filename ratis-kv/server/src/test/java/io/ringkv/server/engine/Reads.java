@@ -32,12 +32,19 @@ final class Reads {
         List<String> got = new ArrayList<>();
         for (byte[] key : keys) {
             got.add(text(reader.get(key)));
+            assertThat(text(getHeapFirst(reader, key))).isEqualTo(got.get(got.size() - 1));
         }
         assertThat(got).isEqualTo(expected);
         List<@Nullable StoredRecord> many = reader.multiGet(keys, Long.MAX_VALUE);
         assertThat(many).isNotNull();
         assertThat(many).extracting(Reads::text).isEqualTo(expected);
         assertThat(reader.get(ShardFixture.utf8("no such key"))).isNull();
+    }
+
+    /** Reads a key as the frontend does: from the heap if that can answer, and otherwise from all layers. */
+    static @Nullable StoredRecord getHeapFirst(ShardReader reader, byte[] key) {
+        List<@Nullable StoredRecord> onHeap = reader.multiGetFromHeap(List.of(key), Long.MAX_VALUE);
+        return onHeap != null ? onHeap.get(0) : reader.get(key);
     }
 
     static List<String> scanAll(ShardReader reader, int limit, int byteLimit) {

@@ -19,6 +19,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,9 @@ public final class FakeShard implements ShardReader {
     private long appliedIndex;
     private int gets;
     private boolean closed;
+    private volatile boolean onHeap;
+    private volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
+    private final AtomicInteger hanging = new AtomicInteger();
 
     FakeShard(ShardMeta meta) {
         this.meta = meta;
@@ -176,6 +181,26 @@ public final class FakeShard implements ShardReader {
         return waiters.size();
     }
 
+    /** From now on reads of the store wait for {@link #resumeStore}, as for a disk that does not answer. */
+    public void hangStore() {
+        disk = new CompletableFuture<>();
+    }
+
+    public void resumeStore() {
+        disk.complete(true);
+    }
+
+    /** Number of reads that are inside the store now. */
+    public int hangingReads() {
+        return hanging.get();
+    }
+
+    private void enterStore() {
+        hanging.incrementAndGet();
+        disk.join();
+        hanging.decrementAndGet();
+    }
+
     private void checkOpen() {
         if (closed) {
             throw new EngineClosedException("closed by the test");
@@ -183,7 +208,12 @@ public final class FakeShard implements ShardReader {
     }
 
     @Override
-    public synchronized @Nullable StoredRecord get(byte[] key) {
+    public @Nullable StoredRecord get(byte[] key) {
+        enterStore();
+        return getNow(key);
+    }
+
+    private synchronized @Nullable StoredRecord getNow(byte[] key) {
         checkOpen();
         gets++;
         return records.get(key);
@@ -195,7 +225,12 @@ public final class FakeShard implements ShardReader {
     }
 
     @Override
-    public synchronized @Nullable List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) {
+    public @Nullable List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) {
+        enterStore();
+        return multiGetNow(keys, byteLimit);
+    }
+
+    private synchronized @Nullable List<@Nullable StoredRecord> multiGetNow(List<byte[]> keys, long byteLimit) {
         checkOpen();
         List<@Nullable StoredRecord> found = new ArrayList<>();
         long bytes = 0;
@@ -211,9 +246,24 @@ public final class FakeShard implements ShardReader {
         return count > 1 && bytes > byteLimit ? null : found;
     }
 
+    /** From now on the records are on the heap. Until then, every read of them needs the store. */
+    public void keepOnHeap() {
+        onHeap = true;
+    }
+
     @Override
+    public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+        return onHeap ? multiGetNow(keys, byteLimit) : null;
+    }
+
+    @Override
+    public ScanPage scan(ScanRange range) {
+        enterStore();
+        return scanNow(range);
+    }
+
     @SuppressWarnings("NullAway") // Annotations of array components are not read from class files.
-    public synchronized ScanPage scan(ScanRange range) {
+    private synchronized ScanPage scanNow(ScanRange range) {
         checkOpen();
         List<StoredRecord> page = new ArrayList<>();
         byte[] next = null;

@@ -171,19 +171,16 @@ class FrontendBoundsTest {
     @Test
     void aScanOfNothingWaitsForNoOther() throws Exception {
         try (FrontendHarness frontend = new FrontendHarness()) {
-            frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
             TestStream stream = frontend.stream();
             ByteString key = ByteString.copyFromUtf8("a");
             ScanOp nothing = ScanOp.newBuilder().setStart(key).setEnd(key).build();
+            frontend.replica.state().hangStore();
 
-            // Readers of shard 1 block on its lock, on the only scan thread.
-            synchronized (frontend.replica.state()) {
-                stream.send(scan(1, 1));
-                stream.send(request(2, OperationType.OPERATION_TYPE_SCAN, nothing)
-                        .setShard(2)
-                        .build());
-                assertThat(stream.awaitReply().getId()).isEqualTo(2);
-            }
+            stream.send(scan(1, 1));
+            stream.send(request(2, OperationType.OPERATION_TYPE_SCAN, nothing).build());
+
+            assertThat(stream.awaitReply().getId()).isEqualTo(2);
+            frontend.replica.state().resumeStore();
             assertThat(stream.awaitReply().getId()).isEqualTo(1);
         }
     }
@@ -195,19 +192,14 @@ class FrontendBoundsTest {
     @Test
     void aScanThatWaitedTooLongIsNotCarriedOut() throws Exception {
         try (FrontendHarness frontend = new FrontendHarness()) {
-            frontend.host.add(new FakeReplica(2, TokenRange.fullCircle()));
             TestStream stream = frontend.stream();
-            synchronized (frontend.replica.state()) {
-                stream.send(scan(1, 1));
-                stream.send(scan(2, 2).toBuilder().setBudgetMillis(50).build());
-                stream.send(get(3).toBuilder().setShard(2).build());
-                assertThat(stream.awaitReply().getId()).isEqualTo(3);
-                long arrived = System.nanoTime();
-                Await.until("its time is over", () -> System.nanoTime() - arrived > 100_000_000);
-            }
+            frontend.replica.state().hangStore();
 
-            assertThat(stream.awaitReply().getId()).isEqualTo(1);
+            stream.send(scan(1, 1), scan(2, 1).toBuilder().setBudgetMillis(50).build());
+
             assertThat(stream.awaitReply().getCode()).isEqualTo(ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED.number());
+            frontend.replica.state().resumeStore();
+            assertThat(stream.awaitReply().getId()).isEqualTo(1);
         }
     }
 

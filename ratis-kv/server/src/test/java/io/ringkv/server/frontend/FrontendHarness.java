@@ -35,6 +35,7 @@ import io.ringkv.server.fake.FakeDisk;
 import io.ringkv.server.fake.FakeReplica;
 import io.ringkv.server.fake.FakeReplicaHost;
 import io.ringkv.server.frontend.read.Freshness;
+import io.ringkv.server.frontend.read.ReadThreads;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -51,6 +52,7 @@ import org.jspecify.annotations.Nullable;
 public final class FrontendHarness implements AutoCloseable {
     static final ClusterId CLUSTER = new ClusterId(new UUID(1, 2));
     public static final ByteString CLIENT = ByteString.copyFromUtf8("client id 16 byt");
+    static final int GET_THREADS = 4;
     static final FrontendSettings SETTINGS =
             new FrontendSettings(256 * 1024, 512 * 1024, 4 << 20, 8, 50, 5_000, 7, 20, 60_000, 10_000);
 
@@ -67,7 +69,7 @@ public final class FrontendHarness implements AutoCloseable {
     private final EventLoops loops = EventLoops.start(1, "test-loop");
     private final EventLoops clientLoops = EventLoops.start(1, "test-client");
     private final ProcessTimer timer = new ProcessTimer("test-timer");
-    private final ExecutorService heavy = Executors.newSingleThreadExecutor();
+    private final ExecutorService readThreads = Executors.newCachedThreadPool();
     private final Server server;
     private final ManagedChannel channel;
 
@@ -93,7 +95,7 @@ public final class FrontendHarness implements AutoCloseable {
                 host,
                 batchers,
                 barrier,
-                heavy,
+                new ReadThreads(readThreads, timer, GET_THREADS, 2),
                 (replica, revision) -> Objects.requireNonNull(freshness.get()).freshAtNanos(replica, revision),
                 shardMap::get,
                 cluster::get,
@@ -189,7 +191,7 @@ public final class FrontendHarness implements AutoCloseable {
         channel.shutdownNow();
         server.shutdownNow();
         timer.close();
-        heavy.shutdownNow();
+        readThreads.shutdownNow();
         channel.awaitTermination(5, TimeUnit.SECONDS);
         server.awaitTermination(5, TimeUnit.SECONDS);
         clientLoops.close();

@@ -22,6 +22,7 @@ import io.ringkv.rpc.ScanResult;
 import io.ringkv.server.fake.Await;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -127,7 +128,9 @@ class FrontendStreamTest {
                                 OperationType.OPERATION_TYPE_SCAN,
                                 ScanOp.newBuilder().setLimit(1).build())
                         .build());
-        List<Reply> read = stream.awaitReplies(3);
+        List<Reply> read = stream.awaitReplies(3).stream()
+                .sorted(Comparator.comparingLong(Reply::getId))
+                .toList();
 
         assertThat(written).extracting(Reply::getId).containsExactly(1L, 2L);
         assertThat(written).extracting(Reply::getRevision).containsExactly(1L, 2L);
@@ -191,6 +194,7 @@ class FrontendStreamTest {
 
     @Test
     void sendsTheAnswersOfOneBarrierRoundInOneFrame() {
+        frontend.replica.state().keepOnHeap();
         frontend.barrier.hold();
         TestStream stream = frontend.stream();
         for (int i = 1; i <= 30; i++) {

@@ -288,6 +288,11 @@ final class MemoryEngines implements ShardEngines {
         }
 
         @Override
+        public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+            return multiGet(keys, byteLimit);
+        }
+
+        @Override
         public ScanPage scan(ScanRange range) {
             throw new AssertionError("not asked for by these tests");
         }

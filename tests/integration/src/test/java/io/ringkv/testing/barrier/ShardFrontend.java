@@ -21,6 +21,7 @@ import io.ringkv.server.frontend.FrontendSettings;
 import io.ringkv.server.frontend.KvService;
 import io.ringkv.server.frontend.ServingState;
 import io.ringkv.server.frontend.read.Freshness;
+import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.replica.ReplicaHost;
 import java.time.InstantSource;
 import java.util.concurrent.ScheduledFuture;
@@ -61,7 +62,7 @@ final class ShardFrontend implements AutoCloseable {
                 replicas,
                 batchers,
                 barrier,
-                Runnable::run,
+                ReadThreads.forCores(1, Runnable::run, (delayNanos, task) -> loop.execute(task)),
                 Freshness.UNKNOWN,
                 () -> null,
                 () -> cluster,

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,9 +14,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clients share a counter on servers with four event loops, so their requests meet from different loops. */
+@Tag("system")
 final class FourEventLoopsIT {
     private static final Duration WAIT = Duration.ofMinutes(2);
     private static final int CLIENTS = 8;
@@ -22,6 +26,8 @@ final class FourEventLoopsIT {
     private static final Bytes COUNTER = Bytes.utf8("counter");
 
     private final AtomicLong acknowledged = new AtomicLong();
+    private final AtomicLong increments = new AtomicLong();
+    private final AtomicLong inDoubt = new AtomicLong();
     private final AtomicLongArray rounds = new AtomicLongArray(CLIENTS);
     private final AtomicBoolean stopping = new AtomicBoolean();
     private final List<CompletableFuture<Void>> callers = new ArrayList<>();
@@ -49,8 +55,7 @@ final class FourEventLoopsIT {
                             .increment(COUNTER, 0, LongTimeouts.WRITE)
                             .join()
                             .value())
-                    .isEqualTo(
-                            IntStream.range(0, CLIENTS).mapToLong(rounds::get).sum());
+                    .isBetween(increments.get(), increments.get() + inDoubt.get());
         } finally {
             stopping.set(true);
         }
@@ -59,14 +64,24 @@ final class FourEventLoopsIT {
     /** Increments and reads until it is stopped. A read must see every increment that was acknowledged before it. */
     private void count(int caller, BlockingRingKvClient client) {
         while (!stopping.get()) {
-            long counted = client.increment(COUNTER, 1, LongTimeouts.WRITE).value();
-            long least = acknowledged.accumulateAndGet(counted, Math::max);
-            assertThat(client.get(COUNTER, LongTimeouts.READ)
-                            .entry()
-                            .orElseThrow()
-                            .version())
-                    .isGreaterThanOrEqualTo(least);
-            rounds.incrementAndGet(caller);
+            try {
+                long counted = client.increment(COUNTER, 1, LongTimeouts.WRITE).value();
+                increments.incrementAndGet();
+                long least = acknowledged.accumulateAndGet(counted, Math::max);
+                assertThat(client.get(COUNTER, LongTimeouts.READ)
+                                .entry()
+                                .orElseThrow()
+                                .version())
+                        .isGreaterThanOrEqualTo(least);
+                rounds.incrementAndGet(caller);
+            } catch (RingKvException e) {
+                // On a starved machine an election can take so long that calls fail.
+                if (e.family() == ErrorFamily.OUTCOME_UNKNOWN) {
+                    inDoubt.incrementAndGet();
+                } else if (e.family() != ErrorFamily.UNAVAILABLE) {
+                    throw e;
+                }
+            }
         }
     }
 

@@ -127,6 +127,11 @@ final class WrongReads {
         }
 
         @Override
+        public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+            return real.multiGetFromHeap(keys, byteLimit);
+        }
+
+        @Override
         public @Nullable ShardMeta meta() {
             return real.meta();
         }

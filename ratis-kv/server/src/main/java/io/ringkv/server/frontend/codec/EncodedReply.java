@@ -125,7 +125,7 @@ public final class EncodedReply {
     }
 
     /** Bytes of the body, which dominate the size of an answer. */
-    int bodySize() {
+    public int bodySize() {
         return entries == null ? encodedBody.length : entries.size();
     }
 

@@ -14,7 +14,10 @@ import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,9 +30,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Stale: at once, on any replica.
  * </ul>
  *
- * <p>Small reads run on the event loop that received the confirmation; scans and reads of many keys on a thread of
- * their own, so that they do not hold up the others. While a client is not reading its results, no further read is
- * executed for it.
+ * <p>The thread that releases a read, usually an event loop, never touches the store, because any access to it may wait
+ * for the disk. It answers small reads whose records are on the heap, and passes all others to a {@link ReadQueue}.
+ * While a client is not reading its results, no further read is executed for it.
  *
  * <p>A read may be executed later than it was confirmed: what it then sees is at least what was committed before it
  * began, and all of it is committed.
@@ -37,27 +40,39 @@ import org.slf4j.LoggerFactory;
 public final class ReadExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(ReadExecutor.class);
 
-    /** Reads of more keys leave the event loop. */
+    /** Reads of more keys are queued like scans. */
     private static final int LIGHT_KEYS = 64;
+
+    /** Maximum number of queued scans and large multi-gets of all clients. */
+    private static final int HEAVY_QUEUED_MAX = 256;
+
+    /** Each thread may exceed the memory budget for results by one result that is smaller than this. */
+    private static final int LARGE_RESULT_BYTES = 16 * 1024;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
     private final FrontendContext context;
     private final ReadBarrier barrier;
     private final RevisionWaits revisionWaits;
-    private final HeavyReadQueue heavyReads;
+    private final ReadQueue lightReads;
+    private final ReadQueue heavyReads;
     private final Freshness freshness;
+    private final Object largeResults = new Object();
 
+    /** @param loop runs a task after the current task of the caller's event loop */
     public ReadExecutor(
             FrontendContext context,
             ReadBarrier barrier,
             RevisionWaits revisionWaits,
-            HeavyReadQueue heavyReads,
+            ReadThreads threads,
+            Executor loop,
             Freshness freshness) {
         this.context = context;
         this.barrier = barrier;
         this.revisionWaits = revisionWaits;
-        this.heavyReads = heavyReads;
+        // The memory budget for unanswered requests bounds this queue.
+        this.lightReads = new ReadQueue(threads, threads.forGets(), Integer.MAX_VALUE, loop, context.clock());
+        this.heavyReads = new ReadQueue(threads, threads.forScans(), HEAVY_QUEUED_MAX, loop, context.clock());
         this.freshness = freshness;
     }
 
@@ -71,32 +86,97 @@ public final class ReadExecutor {
         }
     }
 
-    /** Carries a read out now, or as soon as its client has room for the result. */
+    /** Rejects the queued reads whose clients are no longer waiting. */
+    public void sweep() {
+        lightReads.sweep();
+        heavyReads.sweep();
+    }
+
+    /** Answers a read from the heap or queues it, now or as soon as its client has room for the result. */
     void run(ReadRequest read) {
+        if (!isDue(read)) {
+            return;
+        }
+        if (isHeavy(read)) {
+            heavyReads.offer(read);
+            return;
+        }
+        EncodedReply answer = execute(read, true);
+        if (answer == null) {
+            lightReads.offer(read);
+        } else {
+            read.exchange().answer(answer, context.clock().nanos());
+            read.replies().flush();
+        }
+    }
+
+    /** Executes a queued read on a thread that may block. The queue flushes the reply. */
+    void runQueued(ReadRequest read) {
+        if (!isDue(read)) {
+            return;
+        }
+        EncodedReply answer = Objects.requireNonNull(execute(read, false));
+        if (answer.bodySize() < LARGE_RESULT_BYTES) {
+            read.exchange().answer(answer, context.clock().nanos());
+            return;
+        }
+        // Concurrent reads all saw the same room. Those that no longer fit drop their result and are executed again.
+        synchronized (largeResults) {
+            if (isDue(read)) {
+                read.exchange().answer(answer, context.clock().nanos());
+            }
+        }
+    }
+
+    /** Rejects a read that its queue will not execute. */
+    void rejectQueued(ReadRequest read) {
         if (isRefusedAsLate(read)) {
             return;
         }
-        if (!read.exchange().sink().hasRoom()) {
-            awaitRoom(read);
-        } else if (isHeavy(read)) {
-            runElsewhere(read);
+        int retryAfterMillis = context.settings().retryAfterMillis();
+        if (isHeavy(read)) {
+            String sentence =
+                    "Too many scans and large multi-gets are queued on this server, for this client or in total";
+            refuse(read, Refusal.busy(ErrorCode.TOO_MANY_SCANS, sentence, retryAfterMillis));
         } else {
-            answer(read);
+            String sentence = "The server could not start a thread for the read";
+            refuse(read, Refusal.busy(ErrorCode.OVERLOADED, sentence, retryAfterMillis));
         }
+    }
+
+    /** Whether to execute the read now. If not, it has been rejected or is waiting for its client to make room. */
+    private boolean isDue(ReadRequest read) {
+        if (isRefusedAsLate(read)) {
+            return false;
+        }
+        ReplySink sink = read.exchange().sink();
+        if (sink.hasRoom()) {
+            return true;
+        }
+        if (!sink.whenRoom(() -> run(read))) {
+            refuse(read, context.noMemoryForResults());
+        }
+        return false;
+    }
+
+    /** Whether the client has disconnected or its deadline has passed. */
+    boolean isAbandoned(ReadRequest read) {
+        Exchange exchange = read.exchange();
+        return !exchange.sink().isOpen()
+                || exchange.deadlineNanos() - context.clock().nanos() <= 0;
     }
 
     /** Rejects a read whose client is no longer waiting. */
     private boolean isRefusedAsLate(ReadRequest read) {
-        Exchange exchange = read.exchange();
-        if (!exchange.sink().isOpen()) {
-            refuse(read, Refusal.of(ErrorCode.CONNECTION_LOST, "The stream of the request is closed"));
-            return true;
+        if (!isAbandoned(read)) {
+            return false;
         }
-        if (exchange.deadlineNanos() - context.clock().nanos() <= 0) {
-            refuse(read, deadlinePassed());
-            return true;
-        }
-        return false;
+        refuse(
+                read,
+                read.exchange().sink().isOpen()
+                        ? deadlinePassed()
+                        : Refusal.of(ErrorCode.CONNECTION_LOST, "The stream of the request is closed"));
+        return true;
     }
 
     /** Answers a read that is not carried out. */
@@ -125,59 +205,28 @@ public final class ReadExecutor {
         return Refusal.of(code, "The replica of shard " + replica.shard() + " on this server is not serving");
     }
 
-    private void awaitRoom(ReadRequest read) {
-        if (!read.exchange().sink().whenRoom(() -> run(read))) {
-            refuse(read, context.noMemoryForResults());
-        }
-    }
-
-    private void runElsewhere(ReadRequest read) {
-        ReplySink sink = read.exchange().sink();
-        boolean taken = heavyReads.offer(sink.client(), () -> {
-            // It may have waited for long.
-            if (isRefusedAsLate(read)) {
-                return;
-            }
-            if (sink.hasRoom()) {
-                answer(read);
-            } else {
-                awaitRoom(read);
-            }
-        });
-        if (!taken) {
-            refuse(
-                    read,
-                    Refusal.busy(
-                            ErrorCode.TOO_MANY_SCANS,
-                            "Too many scans and large multi-gets are queued on this server, for this client or in total",
-                            context.settings().retryAfterMillis()));
-        }
-    }
-
-    private void answer(ReadRequest read) {
+    /** Reads and builds the reply; null if the read is confined to the heap and needs the store. */
+    private @Nullable EncodedReply execute(ReadRequest read, boolean heapOnly) {
         Exchange exchange = read.exchange();
-        EncodedReply answer;
         try {
             ShardReader reader = read.reader();
             boolean stale = exchange.request().consistency == Consistency.CONSISTENCY_STALE_VALUE;
             // Get the bound before reading: the read then sees this state or a later one.
             OptionalLong freshAt = stale ? freshAtNanos(read.replica(), reader) : OptionalLong.empty();
-            answer = StoreRead.answer(exchange.type(), read.body(), reader, context.records());
-            if (freshAt.isPresent()) {
-                answer = answer.withStaleness(millisSince(freshAt.getAsLong()));
-            }
+            EncodedReply answer = StoreRead.answer(exchange.type(), read.body(), reader, context.records(), heapOnly);
+            return answer == null || freshAt.isEmpty()
+                    ? answer
+                    : answer.withStaleness(millisSince(freshAt.getAsLong()));
         } catch (EngineClosedException e) {
-            answer = EncodedReply.of(notServing(read.replica()));
+            return EncodedReply.of(notServing(read.replica()));
         } catch (RuntimeException e) {
             LOG.error(
                     "event=read-failed op={} shard={}",
                     exchange.type(),
                     read.replica().shard(),
                     e);
-            answer = EncodedReply.of(Refusal.of(ErrorCode.INTERNAL, "The read hit an unexpected error"));
+            return EncodedReply.of(Refusal.of(ErrorCode.INTERNAL, "The read hit an unexpected error"));
         }
-        exchange.answer(answer, context.clock().nanos());
-        exchange.sink().flush();
     }
 
     private OptionalLong freshAtNanos(ShardReplica replica, ShardReader reader) {

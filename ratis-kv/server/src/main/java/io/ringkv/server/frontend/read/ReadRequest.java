@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.server.barrier.ReadBarrier;
+import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.Refusal;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It reads the state that was open when it arrived. If the replica is reopened meanwhile, the new state may be
  * behind what was confirmed; the old state is closed in that case, and the read is rejected.
  */
-final class ReadRequest implements ReadBarrier.Waiter {
+final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     private final Exchange exchange;
     private final ShardReplica replica;
     private final ShardReader reader;
@@ -62,5 +63,35 @@ final class ReadRequest implements ReadBarrier.Waiter {
                 ? reads.tooMany(code)
                 : Refusal.of(code, sentence).withLeader(leader);
         reads.refuse(this, refusal);
+    }
+
+    @Override
+    public Object shard() {
+        return replica;
+    }
+
+    @Override
+    public Object client() {
+        return exchange.sink().client();
+    }
+
+    @Override
+    public ReplyTarget replies() {
+        return exchange.sink();
+    }
+
+    @Override
+    public boolean isAbandoned() {
+        return reads.isAbandoned(this);
+    }
+
+    @Override
+    public void execute() {
+        reads.runQueued(this);
+    }
+
+    @Override
+    public void reject() {
+        reads.rejectQueued(this);
     }
 }

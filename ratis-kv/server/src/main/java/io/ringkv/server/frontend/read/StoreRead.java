@@ -30,7 +30,14 @@ final class StoreRead {
 
     private StoreRead() {}
 
-    static EncodedReply answer(OperationType type, OperationBody body, ShardReader reader, RedirectHints records) {
+    /**
+     * Executes a read.
+     *
+     * @param heapOnly whether the store must not be touched
+     * @return null if the read is confined to the heap and needs the store
+     */
+    static @Nullable EncodedReply answer(
+            OperationType type, OperationBody body, ShardReader reader, RedirectHints records, boolean heapOnly) {
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             ShardMeta before = reader.meta();
             if (before == null) {
@@ -40,7 +47,10 @@ final class StoreRead {
             if (outside != null) {
                 return EncodedReply.of(outside);
             }
-            Found found = read(type, body, reader);
+            Found found = heapOnly ? readHeap(type, body, reader) : read(type, body, reader);
+            if (found == null) {
+                return null;
+            }
             ShardMeta after = reader.meta();
             if (after != null && after.rangeEpoch() == before.rangeEpoch()) {
                 return found.answer(after.revision());
@@ -50,25 +60,34 @@ final class StoreRead {
                 ErrorCode.UNAVAILABLE, "The shard's token range is not known on this server yet, or is changing"));
     }
 
+    private static @Nullable Found readHeap(OperationType type, OperationBody body, ShardReader reader) {
+        if (type == OperationType.OPERATION_TYPE_SCAN) {
+            return body.scan().empty() ? scan(body.scan(), reader) : null;
+        }
+        List<@Nullable StoredRecord> stored = reader.multiGetFromHeap(body.keys(), Limits.MAX_PAGE_BYTES);
+        if (stored == null) {
+            return null;
+        }
+        return type == OperationType.OPERATION_TYPE_GET ? get(body, stored.get(0)) : multiGet(body, stored);
+    }
+
     private static Found read(OperationType type, OperationBody body, ShardReader reader) {
         return switch (type) {
-            case OPERATION_TYPE_GET -> get(body, reader);
-            case OPERATION_TYPE_MULTI_GET -> multiGet(body, reader);
+            case OPERATION_TYPE_GET -> get(body, reader.get(body.key(0)));
+            case OPERATION_TYPE_MULTI_GET -> multiGet(body, reader.multiGet(body.keys(), Limits.MAX_PAGE_BYTES));
             case OPERATION_TYPE_SCAN -> scan(body.scan(), reader);
             default -> throw new IllegalArgumentException("operation type: " + type + " (expected: a read)");
         };
     }
 
-    private static Found get(OperationBody body, ShardReader reader) {
-        StoredRecord stored = reader.get(body.key(0));
+    private static Found get(OperationBody body, @Nullable StoredRecord stored) {
         return stored == null
                 ? EncodedReply::absent
                 : revision ->
                         EncodedReply.found(new ReadResultWriter(List.of(stored), body.valuesWanted(), null), revision);
     }
 
-    private static Found multiGet(OperationBody body, ShardReader reader) {
-        List<@Nullable StoredRecord> stored = reader.multiGet(body.keys(), Limits.MAX_PAGE_BYTES);
+    private static Found multiGet(OperationBody body, @Nullable List<@Nullable StoredRecord> stored) {
         if (stored == null) {
             Refusal tooLarge = Refusal.of(
                     ErrorCode.FRAME_TOO_LARGE,
