@@ -6,6 +6,7 @@ import java.util.zip.CRC32C;
 import kotlin.collections.LongIterator;
 import org.jspecify.annotations.Nullable;
 import org.mapdb.DBException;
+import org.mapdb.DataIO;
 import org.mapdb.DataInput2;
 import org.mapdb.DataOutput2;
 import org.mapdb.Serializer;
@@ -26,7 +27,7 @@ final class ChecksummedStore implements StoreBinary {
 
     private static final int CHECKSUM_BYTES = Integer.BYTES;
     private static final long SPREAD = 0x9e3779b97f4a7c15L;
-    private static final int COPY_BYTES = 4096;
+    private static final int COPY_BYTES = 8192;
     private static final ThreadLocal<byte[]> COPY = ThreadLocal.withInitial(() -> new byte[COPY_BYTES]);
 
     private final StoreBinary store;
@@ -39,50 +40,36 @@ final class ChecksummedStore implements StoreBinary {
         return (int) crc.getValue() ^ (int) ((recid * SPREAD) >>> Integer.SIZE);
     }
 
-    /** Leaves the input at the first byte of the record. */
+    /** Returns an input over a verified copy on the heap, which is valid until this thread reads another record. */
     @SuppressWarnings("ThreadPriorityCheck") // The yield is not a scheduling hint.
-    private static void verify(long recid, DataInput2 input, int size) {
+    private static DataInput2 verified(long recid, DataInput2 input, int size) {
         if (size < CHECKSUM_BYTES) {
             throw damaged(recid, "it has " + size + " bytes");
         }
         int length = size - CHECKSUM_BYTES;
-        int from = input.getPos();
-        CRC32C crc = new CRC32C();
         ByteBuffer mapped = input.internalByteBuffer();
-        if (mapped == null) {
-            crc.update(input.internalByteArray(), from, length);
-        } else {
-            update(crc, mapped, from, length);
-        }
-        int stored;
-        try {
-            input.setPos(from + length);
-            stored = input.readInt();
-        } catch (IOException e) {
-            throw damaged(recid, String.valueOf(e.getMessage()));
-        }
-        input.setPos(from);
-        if (stored != bind(crc, recid)) {
+        byte[] bytes = mapped == null ? input.internalByteArray() : copy(mapped, input.getPos(), size);
+        int from = mapped == null ? input.getPos() : 0;
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, from, length);
+        if (DataIO.getInt(bytes, from + length) != bind(crc, recid)) {
             // If the file was truncated, make the JVM raise its pending error here rather than in unrelated code.
             Thread.yield();
             throw damaged(recid, "its checksum is wrong");
         }
+        return new DataInput2.ByteArray(bytes, from);
     }
 
     /**
-     * Checksums a copy: if a mapped file has been truncated, copying from it throws an {@code InternalError}, whereas
-     * checksumming it in place crashes the process.
+     * If a mapped file has been truncated, copying from it throws an {@code InternalError}, whereas checksumming it in
+     * place crashes the process.
      */
-    private static void update(CRC32C crc, ByteBuffer mapped, int from, int length) {
-        byte[] copy = COPY.get();
-        int at = from;
-        for (int left = length; left > 0; ) {
-            int part = Math.min(left, copy.length);
-            mapped.get(at, copy, 0, part);
-            crc.update(copy, 0, part);
-            at += part;
-            left -= part;
-        }
+    private static byte[] copy(ByteBuffer mapped, int from, int size) {
+        byte[] copy = size <= COPY_BYTES ? COPY.get() : new byte[size];
+        // That error may be raised late, and an earlier copy of the record must not pass for this one meanwhile.
+        DataIO.putInt(copy, size - CHECKSUM_BYTES, 0);
+        mapped.get(from, copy, 0, size);
+        return copy;
     }
 
     private static DBException damaged(long recid, String how) {
@@ -102,8 +89,7 @@ final class ChecksummedStore implements StoreBinary {
 
         @Override
         public R deserialize(DataInput2 input, int available) throws IOException {
-            verify(recid, input, available);
-            return serializer.deserialize(input, available - CHECKSUM_BYTES);
+            return serializer.deserialize(verified(recid, input, available), available - CHECKSUM_BYTES);
         }
 
         @Override
@@ -119,10 +105,8 @@ final class ChecksummedStore implements StoreBinary {
 
     @Override
     public long getBinaryLong(long recid, StoreBinaryGetLong reader) {
-        return store.getBinaryLong(recid, (input, size) -> {
-            verify(recid, input, size);
-            return reader.get(input, size - CHECKSUM_BYTES);
-        });
+        return store.getBinaryLong(
+                recid, (input, size) -> reader.get(verified(recid, input, size), size - CHECKSUM_BYTES));
     }
 
     @Override

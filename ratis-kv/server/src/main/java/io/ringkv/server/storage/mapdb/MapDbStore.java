@@ -10,10 +10,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.mapdb.BTreeMap;
 import org.mapdb.DB;
 import org.mapdb.DBException;
-import org.mapdb.StoreBinary;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,30 +35,16 @@ final class MapDbStore implements ShardStore {
 
     private final Path file;
     private final DB db;
-    private final BTreeMap<byte[], Object> tree;
-    private final StoreBinary nodes;
-    private final long rootRecid;
-    private final KeySerializer keys;
-    private final CellSerializer cells;
+    private final RecordTree tree;
     private final BigRecords bigRecords;
     private final FreeSpace freeSpace;
     private long removed;
 
-    /** Takes over an open file. The tree's serializers are those given. */
-    MapDbStore(
-            Path file,
-            DB db,
-            BTreeMap<byte[], Object> tree,
-            KeySerializer keys,
-            CellSerializer cells,
-            FreeSpace freeSpace) {
+    /** Takes over an open file. */
+    MapDbStore(Path file, DB db, RecordTree tree, FreeSpace freeSpace) {
         this.file = file;
         this.db = db;
         this.tree = tree;
-        this.nodes = (StoreBinary) db.getStore();
-        this.rootRecid = tree.getRootRecidRecid();
-        this.keys = keys;
-        this.cells = cells;
         this.bigRecords = new BigRecords(db.getStore());
         this.freeSpace = freeSpace;
     }
@@ -69,7 +53,7 @@ final class MapDbStore implements ShardStore {
     public byte @Nullable [] get(byte[] key) {
         try {
             for (int attempt = 0; attempt < MAX_RETRIES; attempt++) {
-                Object cell = find(key);
+                Object cell = tree.get(key);
                 if (cell == null) {
                     return null;
                 }
@@ -82,10 +66,6 @@ final class MapDbStore implements ShardStore {
             throw failed("reading", e);
         }
         throw new StoreException("A big record in " + file + " does not belong to the key that points to it.");
-    }
-
-    private @Nullable Object find(byte[] key) {
-        return TreeLookup.find(nodes, rootRecid, keys, cells, key);
     }
 
     @Override
@@ -106,7 +86,7 @@ final class MapDbStore implements ShardStore {
     }
 
     private void putBig(byte[] key, byte[] record) {
-        if (find(key) instanceof Long slot) {
+        if (tree.get(key) instanceof Long slot) {
             bigRecords.replace(slot, key, record);
         } else {
             tree.put(key, bigRecords.add(key, record));
@@ -140,13 +120,13 @@ final class MapDbStore implements ShardStore {
     @Override
     public StoreCursor cursor(byte[] from) {
         try {
-            return new TreeCursor(tree.entryIterator(from, true, null, false));
+            return new TreeCursor(tree.entries(from));
         } catch (DBException e) {
             throw failed("reading", e);
         }
     }
 
-    /** MapDB never takes an emptied node out of its tree. */
+    /** An emptied leaf is never taken out of the tree. */
     @Override
     public long removed() {
         return removed;

@@ -6,8 +6,6 @@ import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import kotlin.Pair;
-import org.mapdb.BTreeMap;
 import org.mapdb.CC;
 import org.mapdb.DB;
 import org.mapdb.DBException;
@@ -28,12 +26,6 @@ public final class MapDbStoreProvider implements StoreProvider {
     private static final Logger LOG = LoggerFactory.getLogger(MapDbStoreProvider.class);
     private static final String TREE = "records";
     private static final long NO_FILE_LOCK = -1;
-
-    /**
-     * Small, because a write rewrites its whole node. Measured: 8 is 15 to 20 % faster than MapDB's 32 with records of 128
-     * bytes.
-     */
-    private static final int MAX_NODE_SIZE = 8;
 
     private final MapDbOptions options;
     private final KeySerializer keys = new KeySerializer();
@@ -64,9 +56,7 @@ public final class MapDbStoreProvider implements StoreProvider {
         boolean interrupted = Thread.interrupted();
         try {
             DB db = open(file, options);
-            BTreeMap<byte[], Object> tree =
-                    create ? maker(db).create() : maker(db).open();
-            return new MapDbStore(file, db, tree, keys, cells, freeSpace(file));
+            return new MapDbStore(file, db, tree(db, create), freeSpace(file));
         } catch (DBException e) {
             throw new IOException("The store " + file + " cannot be opened: " + e.getMessage(), e);
         } finally {
@@ -104,8 +94,9 @@ public final class MapDbStoreProvider implements StoreProvider {
         }
     }
 
-    private DB.TreeMapMaker<byte[], Object> maker(DB db) {
-        return db.treeMap(TREE, keys, cells).maxNodeSize(MAX_NODE_SIZE);
+    private RecordTree tree(DB db, boolean create) {
+        DB.TreeMapMaker<byte[], Object> maker = db.treeMap(TREE, keys, cells).maxNodeSize(TreeNode.SPLIT_KEYS);
+        return new RecordTree((ChecksummedStore) db.getStore(), create ? maker.create() : maker.open());
     }
 
     private FreeSpace freeSpace(Path file) throws IOException {
@@ -121,24 +112,26 @@ public final class MapDbStoreProvider implements StoreProvider {
         Files.deleteIfExists(file);
         FreeSpace freeSpace = freeSpace(file);
         try {
-            return new PumpLoader(file, open(file, options), freeSpace);
+            return new SortedLoader(file, open(file, options), freeSpace);
         } catch (DBException e) {
             throw new IOException("The store " + file + " cannot be created: " + e.getMessage(), e);
         }
     }
 
-    /** Fills a file by MapDB's data pump, which writes each node of the tree once. */
-    private final class PumpLoader implements Loader {
+    /** Fills a file with records in key order. */
+    private final class SortedLoader implements Loader {
         private final Path file;
         private final DB db;
-        private final DB.TreeMapSink<byte[], Object> sink;
+        private final RecordTree tree;
+        private final TreeBuilder builder;
         private final BigRecords bigRecords;
         private final FreeSpace freeSpace;
 
-        PumpLoader(Path file, DB db, FreeSpace freeSpace) {
+        SortedLoader(Path file, DB db, FreeSpace freeSpace) {
             this.file = file;
             this.db = db;
-            this.sink = maker(db).createFromSink();
+            this.tree = tree(db, true);
+            this.builder = new TreeBuilder((ChecksummedStore) db.getStore(), tree);
             this.bigRecords = new BigRecords(db.getStore());
             this.freeSpace = freeSpace;
         }
@@ -148,7 +141,7 @@ public final class MapDbStoreProvider implements StoreProvider {
             freeSpace.beforeWriting(key.length + record.length);
             try {
                 Object cell = record.length > MapDbStore.MAX_INLINE_BYTES ? bigRecords.add(key, record) : record;
-                sink.put(new Pair<>(key, cell));
+                builder.add(key, cell);
             } catch (DBException e) {
                 throw new StoreException("Loading the store " + file + " failed: " + e.getMessage(), e);
             }
@@ -157,7 +150,8 @@ public final class MapDbStoreProvider implements StoreProvider {
         @Override
         public ShardStore finish() {
             try {
-                return new MapDbStore(file, db, sink.create(), keys, cells, freeSpace);
+                builder.finish();
+                return new MapDbStore(file, db, tree, freeSpace);
             } catch (DBException e) {
                 throw new StoreException("Loading the store " + file + " failed: " + e.getMessage(), e);
             }

@@ -1,99 +1,115 @@
 package io.ringkv.server.storage.mapdb;
 
 import java.io.IOException;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.mapdb.DBException;
 import org.mapdb.DataIO;
 import org.mapdb.DataInput2;
-import org.mapdb.Serializer;
-import org.mapdb.Store;
-import org.mapdb.StoreBinary;
 import org.mapdb.StoreBinaryGetLong;
 
 /**
- * Looks a key up in the nodes of a MapDB tree, in the mapped memory.
- *
- * <p>Does what {@code BTreeMapJava.BinaryGet} of MapDB 3.1.0 does, except that it goes down to the right child at once.
- * MapDB's own passes over one child too few in each directory node, lands one node to the left, and follows the link back:
- * the right answer after nearly twice the nodes. Measured with 200 000 keys: 13.5 nodes and 3.1 µs become 8 and 2.2 µs, and
- * every put begins with such a look-up. Bound to the node format of that version, which is pinned; the store's contract
- * tests would notice a change.
- *
- * <p>One look-up by one thread.
+ * One descent from the root to the leaf of a key. It searches the bytes of each {@link TreeNode} without decoding them,
+ * and follows the link of a node that was split meanwhile. Not thread-safe.
  */
 final class TreeLookup implements StoreBinaryGetLong {
 
     private static final long DONE = -1;
-    private static final int DIRECTORY = 1 << 3;
-    private static final int LEFT_EDGE = 1 << 2;
-    private static final int RIGHT_EDGE = 1 << 1;
-    private static final int LAST_KEY_TWICE = 1;
-    private static final int FLAG_BITS = 4;
+    private static final CellSerializer CELLS = new CellSerializer();
 
-    private final KeySerializer keys;
-    private final CellSerializer cells;
     private final byte[] key;
+    private long[] path = new long[6];
+    private int[] keyOffsets = new int[48];
+    private int depth;
     private @Nullable Object cell;
 
-    private TreeLookup(KeySerializer keys, CellSerializer cells, byte[] key) {
-        this.keys = keys;
-        this.cells = cells;
+    private TreeLookup(byte[] key) {
         this.key = key;
     }
 
-    /** The cell under the key, or null. */
-    static @Nullable Object find(
-            StoreBinary store, long rootRecid, KeySerializer keys, CellSerializer cells, byte[] key) {
-        TreeLookup lookup = new TreeLookup(keys, cells, key);
-        Long root = ((Store) store).get(rootRecid, Serializer.RECID);
-        if (root == null) {
-            throw new DBException.DataCorruption("the tree has no root");
+    static TreeLookup descend(ChecksummedStore store, long root, byte[] key) {
+        TreeLookup lookup = new TreeLookup(key);
+        for (long node = root; node != DONE; node = store.getBinaryLong(node, lookup)) {
+            if (node <= 0) {
+                throw new DBException.DataCorruption("STORE_CORRUPT: a node of the tree is missing");
+            }
+            if (lookup.depth == lookup.path.length) {
+                lookup.path = Arrays.copyOf(lookup.path, 2 * lookup.depth);
+            }
+            lookup.path[lookup.depth] = node;
         }
-        long node = root;
-        while (node != DONE) {
-            node = store.getBinaryLong(node, lookup);
-        }
-        return lookup.cell;
+        return lookup;
     }
 
-    /** Reads a node: the number of the node to look at next, or that this was the last. */
+    /** The cell of the key, or null. */
+    @Nullable
+    Object cell() {
+        return cell;
+    }
+
+    /** The number of directories above the leaf. */
+    int depth() {
+        return depth;
+    }
+
+    /** The record id of the node on the way to the key, from 0 for the root to {@link #depth} for the leaf. */
+    long nodeAt(int level) {
+        return path[level];
+    }
+
+    /** Searches a node, and returns the next one to search. */
     @Override
     public long get(DataInput2 input, int size) throws IOException {
         int head = DataIO.parity1Get(input.unpackInt()) >>> 1;
-        int count = head >>> FLAG_BITS;
-        if (count == 0) {
+        if (head >>> TreeNode.FLAG_BITS == 0) {
             return DONE;
         }
-        boolean rightEdge = (head & RIGHT_EDGE) != 0;
-        int left = (head & LEFT_EDGE) != 0 ? 1 : 0;
-        int right = rightEdge ? 1 : 0;
-        long link = rightEdge ? 0 : input.unpackLong();
-        int position = keys.valueArrayBinarySearch(key, input, count, keys);
-        if ((head & DIRECTORY) != 0) {
-            int child = Math.max(0, (position < 0 ? -position - 1 : position) - 1 + left);
-            if (child >= count - 1 + left + right) {
-                return link;
-            }
-            input.unpackLongSkip(child);
+        boolean rightEdge = (head & TreeNode.RIGHT_EDGE) != 0;
+        long link = rightEdge ? DONE : input.unpackLong();
+        int count = input.unpackInt();
+        int found = search(input, count);
+        if (found < -count && !rightEdge) {
+            return link;
+        }
+        if ((head & TreeNode.DIRECTORY) != 0) {
+            input.unpackLongSkip(Math.max(0, TreeNode.valueIndex(head, found < 0 ? -found - 1 : found)));
+            depth++;
             return input.unpackLong();
         }
-        int values = count - 2 + left + right + (head & LAST_KEY_TWICE);
-        return readLeaf(input, position, count, values, left, rightEdge ? DONE : link);
-    }
-
-    private long readLeaf(DataInput2 input, int position, int count, int values, int left, long next)
-            throws IOException {
-        if (position < 1 - left) {
-            // Not here; behind the last key it may be in the node to the right.
-            return position < -count ? next : DONE;
-        }
-        if (position >= values + 1) {
-            return position == values + 1 && next != DONE ? DONE : next;
-        }
-        int value = position - 1 + left;
-        if (value < values) {
-            cell = cells.valueArrayBinaryGet(input, values, value);
+        int value = TreeNode.valueIndex(head, found);
+        int values = TreeNode.valueCount(head, count);
+        if (value >= 0 && value < values) {
+            cell = CELLS.valueArrayBinaryGet(input, values, value);
         }
         return DONE;
+    }
+
+    /** The result is that of {@link Arrays#binarySearch}. Leaves the input behind the last key. */
+    private int search(DataInput2 input, int count) throws IOException {
+        byte[] node = input.internalByteArray();
+        if (keyOffsets.length < count) {
+            keyOffsets = new int[count];
+        }
+        for (int i = 0; i < count; i++) {
+            keyOffsets[i] = input.getPos();
+            input.skipBytes(input.unpackInt());
+        }
+        int end = input.getPos();
+        int low = 0;
+        int high = count - 1;
+        int order = 1;
+        while (low <= high && order != 0) {
+            int middle = (low + high) >>> 1;
+            input.setPos(keyOffsets[middle]);
+            int length = input.unpackInt();
+            order = Arrays.compareUnsigned(key, 0, key.length, node, input.getPos(), input.getPos() + length);
+            if (order < 0) {
+                high = middle - 1;
+            } else {
+                low = middle + 1;
+            }
+        }
+        input.setPos(end);
+        return order == 0 ? low - 1 : -low - 1;
     }
 }
