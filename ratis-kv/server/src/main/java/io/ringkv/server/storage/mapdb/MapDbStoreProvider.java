@@ -6,11 +6,11 @@ import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.BiFunction;
 import org.mapdb.CC;
 import org.mapdb.DB;
 import org.mapdb.DBException;
 import org.mapdb.StoreDirect;
-import org.mapdb.volume.MappedFileVol;
 import org.mapdb.volume.VolumeFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +19,6 @@ import org.slf4j.LoggerFactory;
  * Creates stores in MapDB files. Thread-safe.
  *
  * <p>MapDB's own file lock is off: the data directory has one, and MapDB keeps its lock when opening a file fails.
- * Unmapping at close is on, so that deleted files give their space back at once; readers must be gone by then.
  */
 public final class MapDbStoreProvider implements StoreProvider {
 
@@ -55,10 +54,8 @@ public final class MapDbStoreProvider implements StoreProvider {
     private ShardStore make(Path file, boolean create) throws IOException {
         boolean interrupted = Thread.interrupted();
         try {
-            DB db = open(file, options);
-            return new MapDbStore(file, db, tree(db, create), freeSpace(file));
-        } catch (DBException e) {
-            throw new IOException("The store " + file + " cannot be opened: " + e.getMessage(), e);
+            FreeSpace freeSpace = freeSpace(file);
+            return open(file, create, (db, tree) -> new MapDbStore(file, db, tree, freeSpace));
         } finally {
             if (interrupted) {
                 Thread.currentThread().interrupt();
@@ -66,31 +63,32 @@ public final class MapDbStoreProvider implements StoreProvider {
         }
     }
 
-    /** Opens the file as {@code DBMaker} would, but with record checksums. */
-    private static DB open(Path file, MapDbOptions options) {
-        String name = file.toFile().getPath();
-        VolumeFactory mapped = new MappedFileVol.MappedFileFactory(true, false);
-        boolean exists = mapped.exists(name);
-        StoreDirect store = new StoreDirect(
-                name,
-                mapped,
-                false,
-                NO_FILE_LOCK,
-                true,
-                CC.STORE_DIRECT_CONC_SHIFT,
-                options.growthBytes(),
-                0,
-                false,
-                false,
-                false,
-                true,
-                false,
-                false);
+    /** Opens the file as {@code DBMaker} would, but with record checksums and few mappings. */
+    private <T> T open(Path file, boolean create, BiFunction<DB, RecordTree, T> owner) throws IOException {
+        boolean exists = Files.exists(file);
+        MappedVolume volume = new MappedVolume(file.toFile(), Integer.numberOfTrailingZeros(options.growthBytes()));
         try {
-            return new DB(new ChecksummedStore(store), exists, true, MapDbStoreProvider.class.getClassLoader(), 0);
-        } catch (RuntimeException | Error e) {
-            store.close();
-            throw e;
+            StoreDirect store = new StoreDirect(
+                    file.toString(),
+                    VolumeFactory.wrap(volume, exists),
+                    false,
+                    NO_FILE_LOCK,
+                    true,
+                    CC.STORE_DIRECT_CONC_SHIFT,
+                    options.growthBytes(),
+                    0,
+                    false,
+                    false,
+                    false,
+                    true,
+                    false,
+                    false);
+            DB db = new DB(new ChecksummedStore(store), exists, true, MapDbStoreProvider.class.getClassLoader(), 0);
+            return owner.apply(db, tree(db, create));
+        } catch (RuntimeException | AssertionError | InternalError e) {
+            // MapDB reports corruption through both exceptions and errors.
+            volume.close();
+            throw new IOException("The store " + file + " cannot be opened: " + e.getMessage(), e);
         }
     }
 
@@ -111,15 +109,11 @@ public final class MapDbStoreProvider implements StoreProvider {
     public Loader load(Path file) throws IOException {
         Files.deleteIfExists(file);
         FreeSpace freeSpace = freeSpace(file);
-        try {
-            return new SortedLoader(file, open(file, options), freeSpace);
-        } catch (DBException e) {
-            throw new IOException("The store " + file + " cannot be created: " + e.getMessage(), e);
-        }
+        return open(file, true, (db, tree) -> new SortedLoader(file, db, tree, freeSpace));
     }
 
     /** Fills a file with records in key order. */
-    private final class SortedLoader implements Loader {
+    private static final class SortedLoader implements Loader {
         private final Path file;
         private final DB db;
         private final RecordTree tree;
@@ -127,10 +121,10 @@ public final class MapDbStoreProvider implements StoreProvider {
         private final BigRecords bigRecords;
         private final FreeSpace freeSpace;
 
-        SortedLoader(Path file, DB db, FreeSpace freeSpace) {
+        SortedLoader(Path file, DB db, RecordTree tree, FreeSpace freeSpace) {
             this.file = file;
             this.db = db;
-            this.tree = tree(db, true);
+            this.tree = tree;
             this.builder = new TreeBuilder((ChecksummedStore) db.getStore(), tree);
             this.bigRecords = new BigRecords(db.getStore());
             this.freeSpace = freeSpace;

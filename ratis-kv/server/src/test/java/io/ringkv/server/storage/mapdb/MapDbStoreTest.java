@@ -121,6 +121,25 @@ class MapDbStoreTest extends ShardStoreContract {
         store = provider.create(directory.resolve("store"));
     }
 
+    /** Guards against: a server ends when its stores have used up the mappings that the kernel allows. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void mappingsDoNotGrowWithEachStepOfTheFile() throws Exception {
+        byte[] big = new byte[500_000];
+        for (int i = 0; i < 80; i++) {
+            store.put(key("key" + i), big);
+        }
+        Path file = directory.resolve("store").toRealPath();
+        assertThat(Files.size(file)).as("no more than is in use").isBetween(38L << 20, 48L << 20);
+        assertThat(mappings(file.toString())).isBetween(1L, 7L);
+
+        store.closeClean();
+        store = provider.open(file);
+
+        assertThat(mappings(file.toString())).isOne();
+        assertThat(store.get(key("key79"))).isEqualTo(big);
+    }
+
     /** Mappings of the file in this process, deleted or not. */
     private static long mappings(String file) throws IOException {
         return Files.readAllLines(Path.of("/proc/self/maps")).stream()

@@ -2,8 +2,6 @@ package io.ringkv.server.storage.mapdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.mapdb.StoreDirect;
-import org.mapdb.CC;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -13,7 +11,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.mapdb.BTreeMap;
+import org.mapdb.CC;
 import org.mapdb.DB;
+import org.mapdb.StoreDirect;
 
 /**
  * Invariant: the tree stays one that MapDB can read and write, and the other way round. Earlier releases write stores
@@ -57,15 +57,28 @@ class RecordTreeTest {
     }
 
     private DB newDb() {
-        StoreDirect memory = new StoreDirect(null, CC.DEFAULT_MEMORY_VOLUME_FACTORY, false, 0, true, 0, CC.PAGE_SIZE, 0, false, false, false, true, false, false);
+        StoreDirect memory = new StoreDirect(
+                null,
+                CC.DEFAULT_MEMORY_VOLUME_FACTORY,
+                false,
+                0,
+                true,
+                0,
+                CC.PAGE_SIZE,
+                0,
+                false,
+                false,
+                false,
+                true,
+                false,
+                false);
         return new DB(new ChecksummedStore(memory), false, true, getClass().getClassLoader(), 0);
     }
 
     /** Loads the expected records with the builder, or with MapDB's data pump; returns where the root is recorded. */
     private long load(DB db, ChecksummedStore store, boolean withBuilder) {
-        DB.TreeMapMaker<byte[], Object> maker = db
-                .treeMap("tree", new KeySerializer(), new CellSerializer())
-                .maxNodeSize(TreeNode.SPLIT_KEYS);
+        DB.TreeMapMaker<byte[], Object> maker =
+                db.treeMap("tree", new KeySerializer(), new CellSerializer()).maxNodeSize(TreeNode.SPLIT_KEYS);
         if (!withBuilder) {
             DB.TreeMapSink<byte[], Object> sink = maker.createFromSink();
             expected.forEach(sink::put);
