@@ -26,7 +26,7 @@ import java.util.zip.CRC32C;
  * @param position last applied entry
  * @param storeName name of the store's file
  * @param storeBytes its length
- * @param storeCrc CRC-32C of the file
+ * @param storeCrc CRC-32C of the file; for a large file, of its start and its modification time
  * @param state records counted, sessions, meta
  * @param configuration the Raft configuration, opaque; empty when unknown
  */

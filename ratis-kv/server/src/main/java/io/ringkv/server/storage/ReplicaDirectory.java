@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +28,10 @@ public final class ReplicaDirectory {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaDirectory.class);
     private static final String MARKER = "clean";
     private static final String STORE_PREFIX = "store-";
-    private static final int READ_BYTES = 1 << 20;
+    private static final int READ_BYTES = 64 << 10;
+
+    /** How much of a store is read for the marker's checksum. */
+    private static final long CHECKED_BYTES = 8L << 20;
 
     private final Path directory;
     private final Path marker;
@@ -69,13 +73,19 @@ public final class ReplicaDirectory {
     }
 
     /**
-     * Whether the store is byte for byte the one that was closed. Reads all of it; one that cannot be read counts as
-     * changed.
+     * Whether the store is the one that was closed; one that cannot be read counts as changed.
+     *
+     * <p>Of a large store only the start and the modification time are checked. That detects any write, truncation or
+     * replacement through the file system. Damage below the file system is detected by the checksum of a record when it
+     * is read, as in a running store.
      */
     public boolean storeIsUnchanged(CleanMarker found) {
         String cause = "was changed";
         try {
-            if (checksum(storeFile(found)) == found.storeCrc()) {
+            Path store = storeFile(found);
+            // Markers of earlier releases hold the checksum of the whole file.
+            if (checksum(store, CHECKED_BYTES) == found.storeCrc()
+                    || checksum(store, Long.MAX_VALUE) == found.storeCrc()) {
                 return true;
             }
         } catch (IOException e) {
@@ -125,7 +135,7 @@ public final class ReplicaDirectory {
                 position,
                 store.getFileName().toString(),
                 Files.size(store),
-                checksum(store),
+                checksum(store, CHECKED_BYTES),
                 state,
                 configuration);
         DurableFiles.replace(marker, written.encode());
@@ -151,14 +161,21 @@ public final class ReplicaDirectory {
         }
     }
 
-    private static int checksum(Path file) throws IOException {
+    /** The checksum of a file, or if it is longer than the limit, of its start and its modification time. */
+    private static int checksum(Path file, long limitBytes) throws IOException {
         CRC32C crc = new CRC32C();
-        ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BYTES);
+        ByteBuffer buffer = ByteBuffer.allocate(READ_BYTES);
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            while (channel.read(buffer) >= 0) {
-                buffer.flip();
-                crc.update(buffer);
-                buffer.clear();
+            while (channel.position() < limitBytes) {
+                buffer.clear().limit((int) Math.min(READ_BYTES, limitBytes - channel.position()));
+                if (channel.read(buffer) < 0) {
+                    break;
+                }
+                crc.update(buffer.flip());
+            }
+            if (channel.size() > limitBytes) {
+                long modified = Files.getLastModifiedTime(file).to(TimeUnit.NANOSECONDS);
+                crc.update(buffer.clear().putLong(modified).flip());
             }
         }
         return (int) crc.getValue();
