@@ -241,7 +241,7 @@
 #snapshot.log-size: 64MiB
 
 # A replica that has new log entries takes a snapshot about this often. A leader waits a quarter
-# longer.
+# longer, and a replica whose state is much larger than those entries waits longer in proportion.
 # Too small: mostly idle replicas write snapshots constantly
 # Too large: mostly idle replicas keep old logs
 # Value: a duration such as 300ms or 5s, 10s to 30d

@@ -9,7 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * whose snapshots are rare, or very many groups would fill the heap.
  *
  * <p>Invariant: when more entries than the limit came after the last snapshots, at least one log is {@linkplain
- * Share#isTooLong too long}; so the logs hold at most about twice the limit.
+ * Share#isTooLong too long}; so the logs hold at most about twice the limit, and a quarter more while leaders
+ * wait for their followers.
  *
  * <p>Thread-safe.
  */
@@ -61,7 +62,7 @@ public final class SnapshotPressure {
          *
          * @param times factor applied to the limit
          */
-        boolean isTooLong(int times) {
+        boolean isTooLong(double times) {
             long all = entries.get();
             return !closed && all > times * entriesMax && own >= all / Math.max(1, logs.get());
         }

@@ -31,6 +31,12 @@ public final class SnapshotProgress {
      */
     private static final int TIMES_WHILE_SENDING = 2;
 
+    /**
+     * Servers with the same replicas reach the limit on all logs together. A leader waits until this multiple, so that
+     * the replicas of a group do not all write at once. It is not a simple fraction, or they would meet regularly.
+     */
+    private static final double TIMES_AS_LEADER = 1.27;
+
     /** Snapshots that have failed for this long count as hopeless. */
     static final long HOPELESS_MILLIS = 60_000;
 
@@ -123,7 +129,7 @@ public final class SnapshotProgress {
         return entriesSince > 0
                 && (requested
                         || hasFailed
-                        || share.isTooLong(sends ? TIMES_WHILE_SENDING : 1)
+                        || share.isTooLong(sends ? TIMES_WHILE_SENDING : leads ? TIMES_AS_LEADER : 1)
                         || (keptIndex >= newestIndex
                                 && schedule.due(entriesSince, bytesSince, ageMillis, lastBytes, leads))
                         || (!sends

@@ -10,7 +10,8 @@ package io.ringkv.raft.snapshot;
  *
  * @param entries entries since the last snapshot, for a state of up to {@code bytes}
  * @param bytes bytes of the log since the last snapshot, for a state of up to as many bytes
- * @param ageMillis age of the last snapshot, when anything happened since
+ * @param ageMillis age of the last snapshot, when anything happened since; more for a state that is much larger
+ *     than its log
  */
 public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
     /** The limits meant for use: a restart replays for a few seconds at most. */
@@ -33,6 +34,9 @@ public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
      * replica's replay.
      */
     private static final double PART_FOR_SMALL_STATE = 1.0 / 32;
+
+    /** The age limit applies as it is to a state of this size, however little was written. */
+    private static final double BYTES_ALWAYS_WORTH_WRITING = 1 << 20;
 
     /** So many entries are replayed in no time, whatever the limit is. */
     private static final long LEAST_ENTRIES_FOR_SMALL_STATE = 1_000;
@@ -60,7 +64,15 @@ public record SnapshotSchedule(long entries, long bytes, long ageMillis) {
     public boolean due(long entriesSince, long bytesSince, long ageSinceMillis, long lastSnapshotBytes, boolean leads) {
         double part = leads ? PART_OF_LEADER : 1;
         return isLong(entriesSince, bytesSince, lastSnapshotBytes, part)
-                || (entriesSince > 0 && ageSinceMillis >= ageMillis * part);
+                || (entriesSince > 0 && ageSinceMillis >= ageMillis * part * ageScale(bytesSince, lastSnapshotBytes));
+    }
+
+    /**
+     * Stretches the age limit so that, per unstretched period, snapshots write at most 1 MiB plus 64 times the log.
+     * Otherwise one put an hour would rewrite a shard of any size every hour.
+     */
+    private static double ageScale(long bytesSince, long lastSnapshotBytes) {
+        return Math.max(1, lastSnapshotBytes / (BYTES_ALWAYS_WORTH_WRITING + bytesSince / PART_WORTH_COPYING));
     }
 
     /**

@@ -122,6 +122,21 @@ class SnapshotProgressTest {
         });
     }
 
+    /** Guards against all replicas of a shard writing their snapshots at the same moment. */
+    @Test
+    void leaderYieldsToPressureLaterThanItsFollowers() throws Exception {
+        SnapshotProgress leader = underPressureAt(-1);
+        SnapshotProgress.Writer writer = () -> write(group.resolve("new-" + ++written));
+
+        leader.applied(120, 1);
+        leader.poll("group", true, false, writer);
+        assertThat(written).isZero();
+
+        leader.applied(130, 1);
+        leader.poll("group", true, false, writer);
+        assertThat(written).isEqualTo(1);
+    }
+
     @Test
     void writesOneEarlyForASmallStateUnlessOneIsBeingSent() throws Exception {
         SnapshotProgress progress = new SnapshotProgress(

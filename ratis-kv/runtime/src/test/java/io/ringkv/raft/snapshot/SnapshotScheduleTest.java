@@ -87,6 +87,23 @@ class SnapshotScheduleTest {
                 .isEqualTo(due);
     }
 
+    /** Guards against: one put an hour rewrites a large shard every hour. */
+    @ParameterizedTest
+    @CsvSource({
+        "200, 1, 1, true",
+        "200, 1024, 1, false",
+        "200, 1024, 1000, false",
+        "200, 1024, 1024, true",
+        // The more was written, the sooner.
+        "1048576, 1024, 15, false",
+        "1048576, 1024, 16, true",
+        "16777216, 1024, 1, true",
+    })
+    void ageLimitGrowsWithTheStateAndShrinksWithTheLog(long bytes, long stateMebibytes, long hours, boolean due) {
+        assertThat(SnapshotSchedule.DEFAULT.due(1, bytes, hours * 3_600_000, stateMebibytes << 20, false))
+                .isEqualTo(due);
+    }
+
     @Test
     void refusesLimitsThatAreNotPositive() {
         assertThatThrownBy(() -> new SnapshotSchedule(0, 1, 1)).isInstanceOf(IllegalArgumentException.class);

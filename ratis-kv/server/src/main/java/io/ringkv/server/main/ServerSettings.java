@@ -228,7 +228,8 @@ public final class ServerSettings {
                     SettingTypes.duration(Duration.ofSeconds(10), Duration.ofDays(30)),
                     Duration.ofHours(1),
                     "A replica that has new log entries takes a snapshot about this often. A leader waits a"
-                            + " quarter longer.")
+                            + " quarter longer, and a replica whose state is much larger than those entries waits longer in"
+                            + " proportion.")
             .withEffects("mostly idle replicas write snapshots constantly", "mostly idle replicas keep old logs");
     static final Setting<ByteSize> SNAPSHOT_TRANSFER_RATE = Setting.of(
                     "snapshot.transfer-rate",
