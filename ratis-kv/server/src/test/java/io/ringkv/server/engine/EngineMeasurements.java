@@ -131,6 +131,8 @@ final class EngineMeasurements {
         for (int i = 0; i < entries.length; i++) {
             entries[i] = entry(-1);
         }
+        long user =
+                userNanos() + background.submit(EngineMeasurements::userNanos).get();
         long cpu = cpuNanos() + backgroundCpuNanos();
         long begin = System.nanoTime();
         for (byte[] entry : entries) {
@@ -138,10 +140,11 @@ final class EngineMeasurements {
         }
         long operations = (long) entries.length * OPERATIONS;
         say(
-                "%s: %.2f us a put (wall), %.2f us (cpu)",
+                "%s: %.2f us a put (wall), %.2f us (cpu), of which %.2f us in user mode",
                 what,
                 (System.nanoTime() - begin) / 1e3 / operations,
-                (cpuNanos() + backgroundCpuNanos() - cpu) / 1e3 / operations);
+                (cpuNanos() + backgroundCpuNanos() - cpu) / 1e3 / operations,
+                (userNanos() + background.submit(EngineMeasurements::userNanos).get() - user) / 1e3 / operations);
     }
 
     private void gets(ShardEngine engine) throws Exception {
@@ -244,6 +247,11 @@ final class EngineMeasurements {
     /** CPU time of the background thread, once it has finished its flushes. */
     private long backgroundCpuNanos() throws Exception {
         return background.submit(EngineMeasurements::cpuNanos).get();
+    }
+
+    /** Leaves out the kernel's time, which is mostly for page faults. */
+    private static long userNanos() {
+        return java.lang.management.ManagementFactory.getThreadMXBean().getCurrentThreadUserTime();
     }
 
     private static long cpuNanos() {
