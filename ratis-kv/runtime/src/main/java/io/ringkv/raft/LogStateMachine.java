@@ -311,6 +311,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
     public final void pause() {
         try {
             long index = snapshots.forceIncoming(received -> checkReceived(received, appliedIndex() >= 0));
+            logCache().installingSnapshot(index);
             LOG.info("event=snapshot-received group={} index={}", getGroupId(), index);
         } catch (IOException e) {
             throw new UncheckedIOException("received snapshot refused", e);

@@ -12,6 +12,7 @@ import io.ringkv.raft.snapshot.TransferRate;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.RaftMetaFile;
+import io.ringkv.raft.workaround.LogCacheLimit;
 import io.ringkv.raft.workaround.PacedGrpc;
 import io.ringkv.raft.workaround.RaftPort;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
@@ -189,6 +190,11 @@ public final class RaftNode implements AutoCloseable {
     /** Bytes of snapshots that were sent so far, to all others together. */
     public long snapshotBytesSent() {
         return rate.sentBytes();
+    }
+
+    /** Starts to limit the heap that the log caches of all groups use together. The caller closes the result. */
+    public LogCacheLimit limitLogCaches(long bytes) {
+        return LogCacheLimit.start(divisions.values(), bytes);
     }
 
     /** Where the group keeps its log and snapshots. */

@@ -244,6 +244,11 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         }
     }
 
+    /** The eviction state of this group's log cache. */
+    public final LogCache logCache() {
+        return cache;
+    }
+
     private RaftServer.Division division() throws IOException {
         return getServer().join().getDivision(getGroupId());
     }

@@ -32,6 +32,10 @@ public final class LogCache {
 
     private final Callable<RaftLog> log;
     private volatile long next = Long.MAX_VALUE;
+    private volatile long appliedIndex = -1;
+
+    /** Index of the last snapshot that was received from a leader. */
+    private long receivedIndex = -1;
 
     /** Ratis' eviction limit. Looked up at the first entry, because the log cannot be found while the group closes. */
     private @Nullable RaftLogIndex limit;
@@ -65,6 +69,7 @@ public final class LogCache {
 
     /** The log is applied up to this index. Neither waits nor touches a disk. */
     public void applied(long index) {
+        appliedIndex = index;
         if (next < Long.MAX_VALUE) {
             letGo(index);
         }
@@ -87,6 +92,27 @@ public final class LogCache {
             LOG.warn("event=log-stays-in-memory index={}", index, e);
         }
         findNext();
+    }
+
+    /** A received snapshot is about to replace the log. */
+    public synchronized void installingSnapshot(long index) {
+        receivedIndex = index;
+    }
+
+    /** A change to the segments of the log. */
+    @FunctionalInterface
+    interface SegmentChange {
+        void run() throws ReflectiveOperationException;
+    }
+
+    /**
+     * Runs the change unless Ratis may be installing a snapshot. An installation has ended once a later entry is applied,
+     * because installing and committing both hold the division's monitor. Call it under the lock of the log.
+     */
+    synchronized void unlessInstallingSnapshot(SegmentChange change) throws ReflectiveOperationException {
+        if (receivedIndex < 0 || appliedIndex > receivedIndex) {
+            change.run();
+        }
     }
 
     private static Object valueOf(Object owner, String name) throws ReflectiveOperationException {

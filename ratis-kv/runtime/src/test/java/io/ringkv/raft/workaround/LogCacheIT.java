@@ -15,7 +15,9 @@ import java.io.RandomAccessFile;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -49,6 +51,67 @@ class LogCacheIT {
         // Two, and the one that was just read.
         RaftLog log = nodes.division(again, group).ratis().getRaftLog();
         await("the log to leave memory", () -> filesInMemory(log) <= 3);
+    }
+
+    /** Guards against this failure: every group keeps its open segment, so that many groups fill the heap. */
+    @Test
+    @Tag("system")
+    void evictedEntriesAreReadBackForAFollowerThatWasAwayAndAfterARestart() throws IOException {
+        nodes.startThree(group);
+        long away = nodes.idOf(nodes.awaitLeader(group)) % 3 + 1;
+        nodes.stop(away);
+        List<Long> others = List.of(away % 3 + 1, (away + 1) % 3 + 1);
+        String large = "x".repeat(20_000);
+        int entries = 30;
+        try (LogCacheLimit first = nodes.node(others.get(0)).limitLogCaches(1);
+                LogCacheLimit second = nodes.node(others.get(1)).limitLogCaches(1)) {
+            for (int i = 0; i < entries; i++) {
+                nodes.write(group, i + large);
+            }
+            await("the caches to be empty", () -> isEvicted(others) && first.usedBytes() + second.usedBytes() == 0);
+
+            nodes.start(away);
+            get(nodes.node(away).open(group));
+            await("all on " + away, () -> nodes.valuesOn(away, group).size() == entries);
+            await("the caches to be empty again", () -> isEvicted(others));
+        }
+
+        long restarted = others.get(0);
+        nodes.stop(restarted);
+        nodes.start(restarted);
+        get(nodes.node(restarted).open(group));
+        nodes.write(group, "last");
+        await("all on " + restarted, () -> nodes.valuesOn(restarted, group).size() == entries + 1);
+    }
+
+    private boolean isEvicted(List<Long> members) {
+        return members.stream().allMatch(member -> {
+            try {
+                return new CachedSegments(nodes.division(member, group).ratis().getRaftLog())
+                                .usage()
+                                .bytes()
+                        == 0;
+            } catch (ReflectiveOperationException e) {
+                throw new LinkageError("the log cache of Ratis", e);
+            }
+        });
+    }
+
+    @Test
+    void noSegmentIsClosedWhileASnapshotIsInstalled() throws ReflectiveOperationException {
+        LogCache cache = new LogCache(() -> {
+            throw new IOException("not open");
+        });
+        AtomicInteger closed = new AtomicInteger();
+
+        cache.installingSnapshot(10);
+        cache.applied(10);
+        cache.unlessInstallingSnapshot(closed::incrementAndGet);
+        assertThat(closed).hasValue(0);
+
+        cache.applied(11);
+        cache.unlessInstallingSnapshot(closed::incrementAndGet);
+        assertThat(closed).hasValue(1);
     }
 
     private void writeMuch() {

@@ -1,0 +1,123 @@
+package io.ringkv.raft.workaround;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.apache.ratis.server.raftlog.RaftLog;
+import org.apache.ratis.server.raftlog.segmented.LogSegment;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
+import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache;
+import org.apache.ratis.util.AutoCloseableLock;
+
+/**
+ * Measures and evicts the cached entries of one Ratis log. Ratis has no API for this, so its package-private methods are
+ * called by reflection. Thread-safe.
+ *
+ * <p>Only closed segments are evicted. Ratis could read an evicted entry of the open segment back from its file, but that
+ * read fails if the log writer appends to the file or renames it meanwhile. So the open segment is closed first.
+ */
+final class CachedSegments {
+
+    /** Estimated heap of a cached entry beyond its serialized size: protobuf objects and a map node. */
+    private static final int ENTRY_OVERHEAD_BYTES = 256;
+
+    /** With a longer queue the disk is slow or hangs, and adding a task to the queue could block. */
+    private static final int UNFLUSHED_ENTRIES_MAX = 1_024;
+
+    private static final Field CACHE = field(SegmentedRaftLog.class, "cache");
+    private static final Field WRITER = field(SegmentedRaftLog.class, "fileLogWorker");
+    private static final Field OPEN = field(SegmentedRaftLogCache.class, "openSegment");
+    private static final Field CLOSED = field(SegmentedRaftLogCache.class, "closedSegments");
+    private static final Field CLOSED_LIST = field(CLOSED.getType(), "segments");
+    private static final Method START = method(LogSegment.class, "getStartIndex");
+    private static final Method END = method(LogSegment.class, "getEndIndex");
+    private static final Method CACHED_BYTES = method(LogSegment.class, "getTotalCacheSize");
+    private static final Method EVICT = method(LogSegment.class, "evictCache");
+    private static final Method ROLL = method(SegmentedRaftLogCache.class, "rollOpenSegment", boolean.class);
+    private static final Method CLOSE_FILE = method(WRITER.getType(), "closeLogSegment", LogSegment.class);
+    private static final Method EVICTABLE_END = method(WRITER.getType(), "getSafeCacheEvictIndex");
+
+    private final SegmentedRaftLog log;
+    private final Object cache;
+    private final Object writer;
+
+    /** A copy-on-write list, oldest first. */
+    private final List<?> closed;
+
+    CachedSegments(RaftLog log) throws ReflectiveOperationException {
+        this.log = (SegmentedRaftLog) log;
+        this.cache = CACHE.get(log);
+        this.writer = WRITER.get(log);
+        this.closed = (List<?>) CLOSED_LIST.get(CLOSED.get(cache));
+    }
+
+    LogCacheRules.Usage usage() throws ReflectiveOperationException {
+        long closedBytes = 0;
+        for (Object segment : closed) {
+            closedBytes += heapBytes(segment);
+        }
+        Object open = OPEN.get(cache);
+        return new LogCacheRules.Usage(closedBytes, open == null ? 0 : heapBytes(open));
+    }
+
+    private static long heapBytes(Object segment) throws ReflectiveOperationException {
+        long bytes = (long) CACHED_BYTES.invoke(segment);
+        if (bytes <= 0) {
+            return 0;
+        }
+        return bytes + ((long) END.invoke(segment) - (long) START.invoke(segment) + 1) * ENTRY_OVERHEAD_BYTES;
+    }
+
+    /** Evicts the segments that end before the index and whose files are closed. */
+    void evictBefore(long index) throws ReflectiveOperationException {
+        long last = Math.min(index - 1, (long) EVICTABLE_END.invoke(writer));
+        for (Object segment : closed) {
+            if ((long) CACHED_BYTES.invoke(segment) != 0 && (long) END.invoke(segment) <= last) {
+                EVICT.invoke(segment);
+            }
+        }
+    }
+
+    /**
+     * Closes the open segment as Ratis does after it has received a snapshot (Ratis:
+     * {@code SegmentedRaftLog#onSnapshotInstalled}). The next append starts a new segment.
+     *
+     * @param group excludes the installation of a snapshot, which does not take the log's lock
+     */
+    @SuppressWarnings("try") // the lock is only held
+    void closeOpenSegment(LogCache group) throws ReflectiveOperationException {
+        Object seen = OPEN.get(cache);
+        if (seen == null || (long) END.invoke(seen) - log.getFlushIndex() > UNFLUSHED_ENTRIES_MAX) {
+            return;
+        }
+        try (AutoCloseableLock unused = log.writeLock()) {
+            group.unlessInstallingSnapshot(() -> {
+                Object open = OPEN.get(cache);
+                if (open != null && (long) END.invoke(open) >= (long) START.invoke(open)) {
+                    CLOSE_FILE.invoke(writer, open);
+                    ROLL.invoke(cache, false);
+                }
+            });
+        }
+    }
+
+    private static Field field(Class<?> owner, String name) {
+        try {
+            Field field = owner.getDeclaredField(name);
+            field.setAccessible(true);
+            return field;
+        } catch (NoSuchFieldException e) {
+            throw new LinkageError("Ratis has no field " + owner.getSimpleName() + "." + name, e);
+        }
+    }
+
+    private static Method method(Class<?> owner, String name, Class<?>... parameters) {
+        try {
+            Method method = owner.getDeclaredMethod(name, parameters);
+            method.setAccessible(true);
+            return method;
+        } catch (NoSuchMethodException e) {
+            throw new LinkageError("Ratis has no method " + owner.getSimpleName() + "." + name, e);
+        }
+    }
+}

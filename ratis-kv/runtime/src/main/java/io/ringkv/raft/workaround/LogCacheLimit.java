@@ -1,0 +1,154 @@
+package io.ringkv.raft.workaround;
+
+import io.ringkv.raft.RaftDivision;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.apache.ratis.server.DivisionInfo;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Limits the heap that the log caches of all groups of a node use together. Ratis limits each group on its own and never
+ * evicts the open segment (Ratis: {@code CacheInvalidationPolicy}), so every group that is written to keeps several MiB.
+ *
+ * <p>Below the limit nothing is done. Above it, closed segments are evicted, and the largest open segments are closed
+ * early so that a later check can evict them. The limit can be exceeded by what is appended between checks and by entries
+ * that are still needed.
+ *
+ * <p>Invariant: an evicted entry is applied, so it is never truncated; it lies in a closed file, so it can be read again;
+ * and no follower that is less than a second behind needs it.
+ */
+public final class LogCacheLimit implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LogCacheLimit.class);
+    private static final long CHECK_MILLIS = 100;
+
+    /** A follower is up to date if it has all that the log held this many checks ago. A pause is not counted. */
+    private static final int UP_TO_DATE_CHECKS = 10;
+
+    private final Collection<RaftDivision> divisions;
+    private final long limitBytes;
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(LogCacheLimit::newThread);
+    private volatile long usedBytes;
+
+    /** Confined to the checking thread. */
+    private Map<RaftDivision, TrackedLog> logs = new HashMap<>();
+
+    private LogCacheLimit(Collection<RaftDivision> divisions, long limitBytes) {
+        this.divisions = divisions;
+        this.limitBytes = limitBytes;
+    }
+
+    /**
+     * Starts the periodic check.
+     *
+     * @param divisions a live view of the open divisions
+     */
+    public static LogCacheLimit start(Collection<RaftDivision> divisions, long limitBytes) {
+        LogCacheLimit limit = new LogCacheLimit(divisions, limitBytes);
+        var unused =
+                limit.timer.scheduleWithFixedDelay(limit::check, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        return limit;
+    }
+
+    private static Thread newThread(Runnable task) {
+        Thread thread = new Thread(task, "log-cache-limit");
+        thread.setDaemon(true);
+        return thread;
+    }
+
+    /** The estimated heap that the caches used at the last check. */
+    public long usedBytes() {
+        return usedBytes;
+    }
+
+    private void check() {
+        try {
+            List<TrackedLog> open = trackLogs();
+            if (measure(open).stream().mapToLong(LogCacheRules.Usage::bytes).sum() <= limitBytes) {
+                return;
+            }
+            for (TrackedLog log : open) {
+                log.segments.evictBefore(log.firstNeeded());
+            }
+            for (int chosen : LogCacheRules.segmentsToClose(measure(open), limitBytes)) {
+                TrackedLog log = open.get(chosen);
+                log.segments.closeOpenSegment(log.division.machine().logCache());
+            }
+        } catch (ReflectiveOperationException | RuntimeException | Error e) {
+            // An uncaught throwable would cancel the periodic task.
+            LOG.error("event=log-cache-check-failed", e);
+        }
+    }
+
+    private List<TrackedLog> trackLogs() throws ReflectiveOperationException {
+        Map<RaftDivision, TrackedLog> open = new HashMap<>();
+        for (RaftDivision division : divisions) {
+            TrackedLog known = logs.get(division);
+            TrackedLog log = known == null ? new TrackedLog(division) : known;
+            log.recordEnd();
+            open.put(division, log);
+        }
+        logs = open;
+        return List.copyOf(open.values());
+    }
+
+    private List<LogCacheRules.Usage> measure(List<TrackedLog> open) throws ReflectiveOperationException {
+        List<LogCacheRules.Usage> usages = new ArrayList<>(open.size());
+        for (TrackedLog log : open) {
+            usages.add(log.segments.usage());
+        }
+        usedBytes = usages.stream().mapToLong(LogCacheRules.Usage::bytes).sum();
+        return usages;
+    }
+
+    /** Stops checking. A running check is not interrupted, because Ratis would then close the division. */
+    @Override
+    public void close() {
+        timer.shutdown();
+    }
+
+    private static final class TrackedLog {
+
+        private final RaftDivision division;
+        private final CachedSegments segments;
+
+        /** A ring of the flush indexes at the last checks. */
+        private final long[] ends = new long[UP_TO_DATE_CHECKS];
+
+        private int oldest;
+
+        TrackedLog(RaftDivision division) throws ReflectiveOperationException {
+            this.division = division;
+            this.segments = new CachedSegments(division.ratis().getRaftLog());
+            Arrays.fill(ends, -1);
+        }
+
+        void recordEnd() {
+            ends[oldest] = division.ratis().getRaftLog().getFlushIndex();
+            oldest = (oldest + 1) % ends.length;
+        }
+
+        /** Entries that are sent but not acknowledged count too, because they are resent if the connection breaks. */
+        long firstNeeded() {
+            DivisionInfo info = division.ratis().getInfo();
+            LongStream followerIndexes = LongStream.concat(
+                    streamOf(info.getFollowerNextIndices()),
+                    streamOf(info.getFollowerMatchIndices()).map(match -> match + 1));
+            return LogCacheRules.firstNeeded(info.getLastAppliedIndex(), followerIndexes, ends[oldest]);
+        }
+
+        private static LongStream streamOf(long @Nullable [] indexes) {
+            return indexes == null ? LongStream.empty() : Arrays.stream(indexes);
+        }
+    }
+}
