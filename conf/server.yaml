@@ -70,6 +70,17 @@
 # Environment: RINGKV_DISK_FREE_SPACE_MIN
 #disk.free-space-min: 64MiB
 
+# ---- memory ----
+
+# Heap that this server divides among replicas, log caches, write buffers and requests. It
+# determines how many replicas the server accepts. With 0, it is the whole heap, or an equal share
+# if servers run in one process. Other values are raised to 32 MiB and capped at the heap.
+# Too small: replicas are refused, and writes are slower
+# Too large: a process that needs heap for other things runs out of memory
+# Value: a size such as 64KiB or 4MiB, 0B to 1TiB
+# Environment: RINGKV_MEMORY_BUDGET
+#memory.budget: 0B
+
 # ---- batch ----
 
 # Maximum time that a write waits to share a log entry with other writes. It waits only if more
@@ -132,9 +143,9 @@
 # Environment: RINGKV_FRONTEND_STREAM_RESULTS
 #frontend.stream-results: 8MiB
 
-# Memory for the unanswered requests of all clients together, capped at an eighth of the heap.
-# Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for results that
-# clients have not read yet.
+# Memory for the unanswered requests of all clients together, capped at an eighth of the memory
+# budget. Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for results
+# that clients have not read yet.
 # Too small: OVERLOADED under normal load
 # Too large: the heap must be larger by that amount
 # Value: a size such as 64KiB or 4MiB, 8MiB to 64GiB

@@ -2,6 +2,7 @@ package io.ringkv.app;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;
@@ -89,6 +90,9 @@ public final class ServersCommand extends ProcessCommand {
         }
         String label = members.get(index).strip();
         int basePort = Integer.parseInt(texts.getOrDefault("base-port", "0"));
+        if (ByteSize.parse(texts.getOrDefault("memory.budget", "0")).bytes() == 0) {
+            texts.put("memory.budget", Runtime.getRuntime().maxMemory() / members.size() + "B");
+        }
         texts.put("label", label);
         texts.put("data", Path.of(texts.getOrDefault("data", "")).resolve(label).toString());
         texts.put("base-port", Integer.toString(basePort == 0 ? 0 : basePort + PORT_STEP * index));

@@ -1,6 +1,7 @@
 package io.ringkv.server.agent;
 
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.Vitals;
 import io.ringkv.server.disk.DiskSpace;
 import java.time.InstantSource;
@@ -8,8 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects a server's disk, memory and clock health for each heartbeat. The values are informational; no decision
- * depends on them.
+ * Collects a server's disk, memory and clock health for each heartbeat.
  *
  * <p>May be created on any thread, and is then used only by the agent's thread.
  */
@@ -24,6 +24,9 @@ public final class ServerVitals {
 
         /** Heap in use after the last garbage collection, in bytes; 0 if there has been none yet. */
         long liveBytes();
+
+        /** This server's memory budget and its use. */
+        MemoryUse use();
     }
 
     private final DiskSpace space;
@@ -56,8 +59,10 @@ public final class ServerVitals {
     Vitals report() {
         askedNanos = clock.nanos();
         trend.sample(TimeUnit.NANOSECONDS.toMillis(askedNanos), space.freeBytes());
-        Vitals.Builder vitals =
-                Vitals.newBuilder().setHeapMaxBytes(heap.maxBytes()).setHeapLiveBytes(heap.liveBytes());
+        Vitals.Builder vitals = Vitals.newBuilder()
+                .setHeapMaxBytes(heap.maxBytes())
+                .setHeapLiveBytes(heap.liveBytes())
+                .setMemory(heap.use());
         if (clockAheadMillis != null) {
             vitals.setClockAheadMillis(clockAheadMillis);
         }

@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class WriteBufferBudget {
 
-    private static final int HEAP_PER_BUDGET = 4;
     private static final int BUDGET_PER_OVERLAY = 4;
     private static final int REFUSED_PER_FLUSHED = 2;
 
@@ -39,11 +38,6 @@ public final class WriteBufferBudget {
             throw new IllegalArgumentException("limitBytes: " + limitBytes + " (expected: 1 or more)");
         }
         this.limitBytes = limitBytes;
-    }
-
-    /** The default budget: a quarter of the heap that the server may use. */
-    public static WriteBufferBudget forHeap(long heapBytes) {
-        return new WriteBufferBudget(Math.max(1, heapBytes / HEAP_PER_BUDGET));
     }
 
     /** The size of the budget. */

@@ -1,13 +1,46 @@
 package io.ringkv.server.main;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
+import io.ringkv.rpc.MemoryUse;
 import io.ringkv.server.agent.ServerVitals;
+import io.ringkv.server.engine.WriteBufferBudget;
+import io.ringkv.server.memory.MemoryBudget;
+import io.ringkv.server.replica.RatisReplicaHost;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 
-/** Reports the heap usage of this JVM as seen by the garbage collector. Servers in one JVM share it. Thread-safe. */
+/**
+ * Reports the heap usage of this JVM as seen by the garbage collector, which servers in one JVM share, and one server's
+ * use of its memory budget. Thread-safe.
+ */
 final class ProcessHeap implements ServerVitals.Heap {
+
+    private final MemoryBudget budget;
+    private final RatisReplicaHost host;
+    private final WriteBufferBudget writeBuffers;
+
+    ProcessHeap(MemoryBudget budget, RatisReplicaHost host, WriteBufferBudget writeBuffers) {
+        this.budget = budget;
+        this.host = host;
+        this.writeBuffers = writeBuffers;
+    }
+
+    /** The JVM's limit of direct memory. It equals the maximum heap unless it is set. */
+    static long maxDirectBytes() {
+        long configured;
+        try {
+            HotSpotDiagnosticMXBean vm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+            configured = vm == null
+                    ? 0
+                    : Long.parseLong(vm.getVMOption("MaxDirectMemorySize").getValue());
+        } catch (IllegalArgumentException notHotSpot) {
+            configured = 0;
+        }
+        return configured > 0 ? configured : Runtime.getRuntime().maxMemory();
+    }
+
     @Override
     public long maxBytes() {
         return Runtime.getRuntime().maxMemory();
@@ -21,5 +54,22 @@ final class ProcessHeap implements ServerVitals.Heap {
             live += usage == null ? 0 : usage.getUsed();
         }
         return live;
+    }
+
+    @Override
+    public MemoryUse use() {
+        int replicas = host.replicaCount();
+        return MemoryUse.newBuilder()
+                .setBudgetBytes(budget.heapBytes())
+                .setReplicas(replicas)
+                .setReplicasMax(budget.replicasMax())
+                .setLimitedByDirectMemory(budget.isLimitedByDirectMemory())
+                .setReplicaHeapBytes(replicas * MemoryBudget.REPLICA_HEAP_BYTES)
+                .setReplicaDirectBytes(replicas * MemoryBudget.REPLICA_DIRECT_BYTES)
+                .setLogCacheBytes(host.logCacheBytes())
+                .setLogCacheMaxBytes(budget.logCacheBytes())
+                .setWriteBufferBytes(writeBuffers.usedBytes())
+                .setWriteBufferMaxBytes(writeBuffers.limitBytes())
+                .build();
     }
 }

@@ -12,6 +12,7 @@ import io.ringkv.server.barrier.BarrierSettings;
 import io.ringkv.server.batch.BatchLimits;
 import io.ringkv.server.disk.DiskWatermarks;
 import io.ringkv.server.frontend.FrontendSettings;
+import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.probe.ProbeSettings;
 import java.nio.file.Path;
 import java.util.List;
@@ -41,6 +42,7 @@ import java.util.function.Supplier;
  * @param snapshotBytesPerSecond maximum total rate at which this server sends snapshots
  * @param freshnessMillis how often each replica's staleness bound is refreshed
  * @param disk disk usage at which writes that add data are rejected
+ * @param memory how this server divides its memory
  */
 public record ServerConfig(
         Path dataDirectory,
@@ -63,13 +65,12 @@ public record ServerConfig(
         SnapshotSchedule snapshots,
         long snapshotBytesPerSecond,
         int freshnessMillis,
-        DiskWatermarks disk) {
+        DiskWatermarks disk,
+        MemoryBudget memory) {
     /**
      * One stalled shard must not use up all of a stream's credit, so that the stream keeps working for other shards.
      */
     private static final int CREDIT_PER_CLIENT_SHARE = 4;
-    /** Unanswered requests may take an eighth of the heap, and results another: the rest is for logs, stores and sessions. */
-    private static final int HEAP_PER_REQUEST_BYTES = 8;
     /** A shard that has been leaderless for this many election timeouts is unlikely to elect a leader soon. */
     private static final int LEADERLESS_ELECTIONS = 10;
 
@@ -114,6 +115,10 @@ public record ServerConfig(
         String advertiseHost = config.get(ServerSettings.ADVERTISE_HOST);
         List<HostPort> join = HostPort.parseList(String.join(",", config.get(ServerSettings.JOIN)));
         long credit = config.get(ServerSettings.STREAM_CREDIT).bytes();
+        MemoryBudget memory = MemoryBudget.of(
+                config.get(ServerSettings.MEMORY_BUDGET).bytes(),
+                Runtime.getRuntime().maxMemory(),
+                ProcessHeap.maxDirectBytes());
         return new ServerConfig(
                 config.get(ServerSettings.DATA),
                 BootIdSource.of(config.get(ProcessSettings.BOOT_ID_FILE)),
@@ -137,7 +142,7 @@ public record ServerConfig(
                         config.get(ServerSettings.QUEUE_OPERATIONS_MAX),
                         config.get(ServerSettings.QUEUE_BYTES_MAX).bytes(),
                         credit / CREDIT_PER_CLIENT_SHARE),
-                frontend(config),
+                frontend(config, memory),
                 new BarrierSettings(
                         config.get(ServerSettings.BARRIER_HEDGE).toMillis(),
                         config.get(ServerSettings.BARRIER_TIMEOUT).toMillis(),
@@ -155,16 +160,15 @@ public record ServerConfig(
                 (int) config.get(ServerSettings.FRESHNESS).toMillis(),
                 DiskWatermarks.of(
                         config.get(ServerSettings.DISK_READ_ONLY),
-                        config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()));
+                        config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()),
+                memory);
     }
 
-    private static FrontendSettings frontend(Config config) {
+    private static FrontendSettings frontend(Config config, MemoryBudget memory) {
         return new FrontendSettings(
                 (int) config.get(ServerSettings.STREAM_CREDIT).bytes(),
                 (int) config.get(ServerSettings.STREAM_RESULTS).bytes(),
-                Math.min(
-                        config.get(ServerSettings.REQUEST_BYTES_MAX).bytes(),
-                        Runtime.getRuntime().maxMemory() / HEAP_PER_REQUEST_BYTES),
+                Math.min(config.get(ServerSettings.REQUEST_BYTES_MAX).bytes(), memory.requestBytes()),
                 config.get(ServerSettings.STREAMS_MAX),
                 (int) config.get(ServerSettings.FRONTEND_HEARTBEAT).toMillis(),
                 (int) config.get(ServerSettings.IDLE_TIMEOUT).toMillis(),

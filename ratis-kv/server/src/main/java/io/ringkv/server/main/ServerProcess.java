@@ -111,6 +111,7 @@ public final class ServerProcess implements AutoCloseable {
     private final ProcessAddresses addresses;
     private final RatisReplicaHost host;
     private final DiskWatch disk;
+    private final WriteBufferBudget writeBuffers;
     private final KvService kv;
     private final ManagerAgent agent;
     private volatile ByteString cluster;
@@ -141,6 +142,7 @@ public final class ServerProcess implements AutoCloseable {
         Listener clientListener = closing.add(
                 Listener.listen("client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops));
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
+        this.writeBuffers = new WriteBufferBudget(config.memory().writeBufferBytes());
         this.host = startReplicas(identity, ports.raft());
         this.addresses = new ProcessAddresses(
                 advertised(clientListener.port()), advertised(peerListener.port()), advertised(host.port()));
@@ -218,7 +220,7 @@ public final class ServerProcess implements AutoCloseable {
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
-                WriteBufferBudget.forHeap(Runtime.getRuntime().maxMemory()),
+                writeBuffers,
                 EngineSettings.DEFAULTS,
                 config.bootIds().bootId()));
         return closing.add(RatisReplicaHost.start(
@@ -231,6 +233,7 @@ public final class ServerProcess implements AutoCloseable {
                         config.electionTimeoutMinMillis(),
                         config.electionTimeoutMaxMillis(),
                         config.freeSpaceMinBytes(),
+                        config.memory(),
                         config.snapshots(),
                         config.snapshotBytesPerSecond(),
                         REPLICA_TICK_MILLIS,
@@ -295,7 +298,7 @@ public final class ServerProcess implements AutoCloseable {
                 config.agent(),
                 new AgentIdentity(record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL),
                 parts.instructed(host, maps::current),
-                new ServerVitals(disk, new ProcessHeap(), clock, wallClock),
+                new ServerVitals(disk, new ProcessHeap(config.memory(), host, writeBuffers), clock, wallClock),
                 maps,
                 new ShardMapFile(directory.path().resolve("shard-map")),
                 contacts::reports,

@@ -60,6 +60,18 @@ public final class ServerSettings {
             .withEffects(
                     "the disk fills up while a replica is rebuilt",
                     "replicas stay closed although there is enough space");
+    static final Setting<ByteSize> MEMORY_BUDGET = Setting.of(
+                    "memory.budget",
+                    SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
+                    ByteSize.ofBytes(0),
+                    "Heap that this server divides among replicas, log caches, write buffers and requests. It"
+                            + " determines how many replicas the server accepts. With 0, it is the whole heap, or an"
+                            + " equal share if servers run in one process. Other values are raised to 32 MiB and capped"
+                            + " at the heap.")
+            .withEffects(
+                    "replicas are refused, and writes are slower",
+                    "a process that needs heap for other things runs out of memory");
+
     static final Setting<Duration> LINGER = Setting.of(
                     "batch.linger",
                     SettingTypes.duration(Duration.ZERO, Duration.ofMillis(100)),
@@ -117,7 +129,7 @@ public final class ServerSettings {
                     SettingTypes.size(ByteSize.ofMebibytes(8), ByteSize.ofMebibytes(1 << 16)),
                     ByteSize.ofMebibytes(128),
                     "Memory for the unanswered requests of all clients together, capped at an eighth of the"
-                            + " heap. Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for"
+                            + " memory budget. Beyond it, requests are rejected with OVERLOADED. The same amount is allowed for"
                             + " results that clients have not read yet.")
             .withEffects("OVERLOADED under normal load", "the heap must be larger by that amount")
             .withFormerKeys("door.request-bytes-max");
@@ -310,6 +322,7 @@ public final class ServerSettings {
             ELECTION_TIMEOUT_MIN,
             ELECTION_TIMEOUT_MAX,
             FREE_SPACE_MIN,
+            MEMORY_BUDGET,
             LINGER,
             ENTRY_OPERATIONS_MAX,
             ENTRY_BYTES_MAX,

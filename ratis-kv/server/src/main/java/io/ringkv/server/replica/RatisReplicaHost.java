@@ -11,6 +11,7 @@ import io.ringkv.raft.LeadershipHandover;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.raft.workaround.LogCacheLimit;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.replica.instruction.CreateAction;
@@ -74,6 +75,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final InstructionFailures failures;
     private final InstructionDispatcher dispatcher;
     private final RaftNode node;
+    private final LogCacheLimit logCaches;
     private final AtomicBoolean closed = new AtomicBoolean();
     private boolean raftReportedDead;
 
@@ -107,6 +109,11 @@ public final class RatisReplicaHost implements ReplicaHost {
         node = RaftNode.start(config.self().value(), settings(config, paths), opener::machineOf);
         opener.use(node);
         metrics.watch(node);
+        logCaches = node.limitLogCaches(config.memory().logCacheBytes());
+        if (replicaCount() > config.memory().replicasMax()) {
+            // Stored data must open, so the limit applies only to new replicas.
+            LOG.warn("event=memory-budget-exceeded why=\"{}\"", config.memory().describeLimit(replicaCount()));
+        }
         for (LedgerEntry member : members) {
             HostedReplica replica = new HostedReplica(member, config.clock(), this::execute);
             replicas.add(replica);
@@ -118,7 +125,8 @@ public final class RatisReplicaHost implements ReplicaHost {
     private Map<Instruction.ActionCase, InstructionAction> actions(
             ReplicaOpener opener, ShardLogEntries entries, DiskSteps steps) {
         ServerId self = config.self();
-        NewReplicas newReplicas = new NewReplicas(ledger, replicas, opener, config.clock(), this::execute);
+        NewReplicas newReplicas =
+                new NewReplicas(ledger, replicas, opener, config.memory(), config.clock(), this::execute);
         LocalLeaderLookup leaders = new LocalLeaderLookup(self, replicas, ledger);
         InstructionAction voterChange = new VoterChangeAction(leaders, failures, new PreCopySnapshot(config.clock()));
         return Map.of(
@@ -220,6 +228,16 @@ public final class RatisReplicaHost implements ReplicaHost {
     /** The port that other servers reach this one's Raft on. */
     public int port() {
         return node.port();
+    }
+
+    /** The number of replicas that count against the memory budget. */
+    public int replicaCount() {
+        return ledger.present().replicaCount();
+    }
+
+    /** The estimated heap that the log caches of all replicas use. */
+    public long logCacheBytes() {
+        return logCaches.usedBytes();
     }
 
     private void tick() {
@@ -347,6 +365,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                 .forEach(
                         replica -> replica.condition().enter(ReplicaCondition.Phase.STOPPED, "the server is stopping"));
         // Never interrupt these threads: that would close the files they are writing.
+        logCaches.close();
         ticker.shutdown();
         control.shutdown();
         try {

@@ -5,6 +5,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.memory.MemoryBudget;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Objects;
@@ -20,6 +21,7 @@ import java.util.Objects;
  * @param electionTimeoutMinMillis lower bound of the election timeout
  * @param electionTimeoutMaxMillis upper bound of the election timeout
  * @param freeSpaceMinBytes free disk space required to open a replica
+ * @param memory limits the number of replicas and their log caches
  * @param snapshots when replicas take snapshots
  * @param snapshotBytesPerSecond maximum total rate at which this server sends snapshots
  * @param tickMillis how often divisions are checked
@@ -38,6 +40,7 @@ public record ReplicaHostConfig(
         int electionTimeoutMinMillis,
         int electionTimeoutMaxMillis,
         long freeSpaceMinBytes,
+        MemoryBudget memory,
         SnapshotSchedule snapshots,
         long snapshotBytesPerSecond,
         int tickMillis,

@@ -1,5 +1,7 @@
 package io.ringkv.server.agent;
 
+import io.ringkv.rpc.MemoryUse;
+
 /** Of 100 bytes, 40 are in use. */
 final class FixedHeap implements ServerVitals.Heap {
     @Override
@@ -10,5 +12,10 @@ final class FixedHeap implements ServerVitals.Heap {
     @Override
     public long liveBytes() {
         return 40;
+    }
+
+    @Override
+    public MemoryUse use() {
+        return MemoryUse.getDefaultInstance();
     }
 }

@@ -2,6 +2,7 @@ package io.ringkv.server.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.MemoryStoreProvider;
@@ -22,7 +23,7 @@ class WriteBufferBudgetTest {
 
     @Test
     void defaultBudgetOfOneGibibyteHolds100000Keys() throws Exception {
-        long budget = WriteBufferBudget.forHeap(1L << 30).limitBytes();
+        long budget = new MemoryBudget(1L << 30, 1).writeBufferBytes();
         FaultyStores stores = new FaultyStores();
         stores.fault = FaultyStores.Fault.DISK_FULL; // Any write to the store fails the test.
         try (EngineFixture fixture = new EngineFixture(directory, stores, budget, 1, 10)) {

@@ -29,6 +29,7 @@ import io.ringkv.server.fake.Await;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogOperationType;
+import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.replica.instruction.DiskSteps;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
@@ -77,6 +78,7 @@ public final class Hosts implements AutoCloseable {
             "boot"));
     SnapshotSchedule schedule = SnapshotSchedule.DEFAULT;
     long snapshotBytesPerSecond = RatisSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
+    MemoryBudget memory = new MemoryBudget(1L << 30, 8L << 30);
     String bootId = "boot-1";
     private final AtomicLong sequence = new AtomicLong();
 
@@ -113,6 +115,7 @@ public final class Hosts implements AutoCloseable {
                         300,
                         600,
                         0,
+                        memory,
                         schedule,
                         snapshotBytesPerSecond,
                         50,

@@ -13,7 +13,10 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.PrepareReplica;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.TokenRange;
+import io.ringkv.server.memory.MemoryBudget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -280,5 +283,37 @@ class RatisReplicaHostIT {
         assertThat(ran).containsExactly("applied", "closed far", "closed after");
         assertThat(failureOf(replica.submit(hosts.entry(1, "b", "2"))).notAppended())
                 .isTrue();
+    }
+
+    @Test
+    void refusesANewReplicaThatDoesNotFitButOpensAllThatItHas() {
+        hosts.memory = new MemoryBudget(6 << 20, 1L << 30);
+        assertThat(hosts.memory.replicasMax()).isEqualTo(2);
+        hosts.start(1);
+        for (int shard = 1; shard <= 2; shard++) {
+            hosts.create(shard, 1);
+            hosts.put(shard, "a", "1");
+        }
+
+        hosts.tell(1, 1, hosts.creation(3, 1));
+        hosts.tell(
+                1,
+                1,
+                Hosts.instruction(4, 2)
+                        .setPrepare(PrepareReplica.newBuilder()
+                                .setTermFloor(1)
+                                .setRange(TokenRange.getDefaultInstance())
+                                .setRangeEpoch(1)
+                                .setLevel(1))
+                        .build());
+
+        await("both refusals", () -> hosts.count(1, "ringkv_instruction_refused_total") == 2);
+        assertThat(hosts.host(1).reports()).hasSize(2);
+
+        hosts.stop(1);
+        hosts.memory = new MemoryBudget(3 << 20, 1L << 30);
+        hosts.start(1);
+        hosts.awaitValue(1, 1, "a", "1");
+        hosts.awaitValue(1, 2, "a", "1");
     }
 }

@@ -25,6 +25,7 @@ final class ArchitectureRules {
             "common.shardmap",
             "common.id",
             "common.error",
+            "server.memory",
             "server.shard",
             "manager.state",
             "manager.placement",

@@ -39,6 +39,7 @@ import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.SnapshotPermit;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.engine.WriteBufferBudget;
+import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ShardReplica;
@@ -141,6 +142,7 @@ final class ShardServer implements AutoCloseable {
                         electionTimeoutMillis[0],
                         electionTimeoutMillis[1],
                         0,
+                        new MemoryBudget(1L << 30, 8L << 30),
                         SnapshotSchedule.DEFAULT,
                         RatisSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND,
                         50,

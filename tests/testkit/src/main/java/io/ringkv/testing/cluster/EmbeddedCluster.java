@@ -167,6 +167,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         settings.put("join", managerAddresses);
         settings.put("raft.election-timeout-min", options.electionTimeoutMinMillis() + "ms");
         settings.put("raft.election-timeout-max", options.electionTimeoutMaxMillis() + "ms");
+        settings.put("memory.budget", Runtime.getRuntime().maxMemory() / Math.max(1, options.servers()) + "B");
         settings.putAll(options.serverSettings());
         Config config = new ConfigLoader(ServerSettings.all()).flags(settings).load();
         // The servers share the cores of this machine, so each gets one loop unless the options ask for more.

@@ -44,7 +44,7 @@ public final class CreateAction implements InstructionAction {
         LedgerEntry entry = newReplicas.entry(
                 order, create.hasRange() ? create.getRange() : null, create.getRangeEpoch(), create.getLevel());
         List<RaftMember> voters = votersOf(create);
-        newReplicas.write(order, entry);
+        newReplicas.admit(order, entry);
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
         DurableFiles.deleteTree(directory.path());
         directory.makeFirst(voters);

@@ -123,7 +123,9 @@ public final class InstructionDispatcher {
             failures.clear(group);
         }
         running.remove(group);
-        if (refusal != null) {
+        if (failure instanceof RefusedException again && again.isRepeated()) {
+            metrics.refused();
+        } else if (refusal != null) {
             refused(instruction, refusal);
         }
     }

@@ -6,11 +6,14 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.TokenRange;
 import io.ringkv.server.log.LogFormat;
+import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
 import io.ringkv.server.replica.ReplicaOpener;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -19,14 +22,24 @@ public final class NewReplicas {
     private final ReplicaLedger ledger;
     private final HostedReplicas replicas;
     private final ReplicaOpener opener;
+    private final MemoryBudget memory;
     private final NanoClock clock;
     private final Executor control;
 
+    /** The groups that were refused since the last replica was admitted. */
+    private final Set<GroupId> refused = new HashSet<>();
+
     public NewReplicas(
-            ReplicaLedger ledger, HostedReplicas replicas, ReplicaOpener opener, NanoClock clock, Executor control) {
+            ReplicaLedger ledger,
+            HostedReplicas replicas,
+            ReplicaOpener opener,
+            MemoryBudget memory,
+            NanoClock clock,
+            Executor control) {
         this.ledger = ledger;
         this.replicas = replicas;
         this.opener = opener;
+        this.memory = memory;
         this.clock = clock;
         this.control = control;
     }
@@ -72,6 +85,23 @@ public final class NewReplicas {
                         "the ledger already has incarnation " + other.incarnation() + " of the shard");
             }
         }
+    }
+
+    /**
+     * Writes the first ledger entry of a new replica, if the replica fits into the memory budget. Synchronized, so that
+     * concurrent instructions cannot both take the last place.
+     *
+     * @throws RefusedException if it does not fit
+     */
+    synchronized void admit(InstructionAction.Order order, LedgerEntry entry) throws RefusedException {
+        LedgerEntry known = order.known();
+        int count = ledger.present().replicaCount();
+        if ((known == null || !known.exists()) && count >= memory.replicasMax()) {
+            RefusedException refusal = new RefusedException("the replica does not fit: " + memory.describeLimit(count));
+            throw refused.add(entry.group()) ? refusal : refusal.repeated();
+        }
+        refused.clear();
+        write(order, entry);
     }
 
     /** Durably writes the entry and the instruction's manager term to the ledger. */

@@ -55,7 +55,7 @@ public final class PrepareAction implements InstructionAction {
                         prepare.getRangeEpoch(),
                         prepare.getLevel())
                 .withFloor(prepare.getConfigurationIndex());
-        newReplicas.write(order, entry);
+        newReplicas.admit(order, entry);
         steps.made(order.group(), DiskSteps.Step.PREPARED_IN_LEDGER);
 
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());

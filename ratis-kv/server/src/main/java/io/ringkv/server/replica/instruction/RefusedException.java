@@ -5,6 +5,7 @@ final class RefusedException extends Exception {
     private static final long serialVersionUID = 1L;
 
     private final boolean stale;
+    private boolean repeated;
 
     /**
      * @param stale whether the instruction was merely superseded by a newer one, which need not be reported
@@ -20,5 +21,15 @@ final class RefusedException extends Exception {
 
     boolean stale() {
         return stale;
+    }
+
+    /** Marks this refusal as one that was logged before. The manager repeats an instruction with every heartbeat. */
+    RefusedException repeated() {
+        repeated = true;
+        return this;
+    }
+
+    boolean isRepeated() {
+        return repeated;
     }
 }

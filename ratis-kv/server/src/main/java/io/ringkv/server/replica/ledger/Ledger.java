@@ -26,6 +26,11 @@ public record Ledger(long managerTerm, String bootId, boolean stoppedCleanly, So
         entries = Collections.unmodifiableSortedMap(new TreeMap<>(entries));
     }
 
+    /** The number of replicas that exist or are being created. */
+    public int replicaCount() {
+        return (int) entries.values().stream().filter(LedgerEntry::exists).count();
+    }
+
     /** Returns a copy in which this entry replaces that of its group. */
     public Ledger with(LedgerEntry entry) {
         TreeMap<GroupId, LedgerEntry> changed = new TreeMap<>(entries);

@@ -161,4 +161,9 @@ public record LedgerEntry(
                 committedFloor,
                 reason);
     }
+
+    /** Whether the replica exists or is being created. */
+    public boolean exists() {
+        return state != State.REMOVED && state != State.LOST;
+    }
 }

@@ -1,0 +1,2 @@
+/** How a server divides its memory. Pure. */
+package io.ringkv.server.memory;

@@ -1,0 +1,65 @@
+package io.ringkv.server.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.raft.RatisSettings;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MemoryBudgetTest {
+
+    private static final long MIB = 1 << 20;
+
+    /** The usable heap is less than -Xmx by a survivor space. */
+    @ParameterizedTest
+    @CsvSource({
+        "the default server, 910, 8192, 1, 300",
+        "a heap of 256 MiB, 227, 8192, 1, 40",
+        "a small server, 92, 8192, 1, 20",
+        "ten servers in a process, 989, 8192, 10, 20",
+        "fifty servers in a test, 2730, 2730, 50, 8",
+    })
+    void usualSetupsHaveRoomForTheirReplicas(String setup, long heap, long direct, int servers, int replicas) {
+        MemoryBudget budget = MemoryBudget.of(heap * MIB / servers, heap * MIB, direct * MIB);
+
+        assertThat(budget.replicasMax()).as(setup).isGreaterThanOrEqualTo(replicas);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"64", "92", "910", "65536"})
+    void theLimitsLeaveAQuarterForLogRecordsAndEverythingElse(long heap) {
+        MemoryBudget budget = MemoryBudget.of(0, heap * MIB, 1L << 40);
+
+        assertThat(budget.writeBufferBytes()
+                        + budget.logCacheBytes()
+                        + 2 * budget.requestBytes()
+                        + budget.replicasMax() * MemoryBudget.REPLICA_HEAP_BYTES)
+                .isLessThanOrEqualTo(heap * MIB / 4 * 3);
+    }
+
+    @Test
+    void aConfiguredBudgetIsBoundedAndGetsItsShareOfDirectMemory() {
+        assertThat(MemoryBudget.of(256 * MIB, 1024 * MIB, 8192 * MIB))
+                .isEqualTo(new MemoryBudget(256 * MIB, 2048 * MIB));
+        assertThat(MemoryBudget.of(4096 * MIB, 1024 * MIB, 8192 * MIB).heapBytes())
+                .isEqualTo(1024 * MIB);
+        assertThat(MemoryBudget.of(1, 1024 * MIB, 8192 * MIB).heapBytes()).isEqualTo(32 * MIB);
+    }
+
+    @Test
+    void namesTheLimitThatApplies() {
+        assertThat(new MemoryBudget(64 * MIB, 8192 * MIB).describeLimit(24))
+                .contains("has 24 replicas", "allows 24", "64 MiB", "RINGKV_HEAP");
+        assertThat(new MemoryBudget(64 * MIB, 64 * MIB).describeLimit(13)).contains("allows 13", "MaxDirectMemorySize");
+    }
+
+    @Test
+    void countsTheWholeLogWriteBufferOfAReplica() {
+        Path directory = Path.of("raft").toAbsolutePath();
+
+        assertThat(RatisSettings.defaults(directory, directory, "", 0).writeBufferBytes())
+                .isEqualTo((int) MemoryBudget.REPLICA_DIRECT_BYTES);
+    }
+}
