@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the hard constraints on every replica that the planner places: the server holds no other replica of the shard;
  * it is ACTIVE, responsive and not in maintenance; its zone does not hold its share of the shard yet; and it has enough
- * free disk space.
+ * memory and free disk space.
  *
  * <p>Reads a layout while it changes. Used by one thread.
  */
@@ -61,6 +61,9 @@ public final class Constraints {
         if (!hasRoomInZone(shard, source, layout.zoneOf(target))) {
             return Obstacle.ZONE_FULL;
         }
+        if (!hasFreeMemory(target)) {
+            return Obstacle.MEMORY_FULL;
+        }
         return hasFreeDisk(shard, target) ? null : Obstacle.DISK_FULL;
     }
 
@@ -88,6 +91,14 @@ public final class Constraints {
     /** Whether one more replica of the shard may stand in the zone, its source being gone. */
     public boolean hasRoomInZone(int shard, int source, int zone) {
         return !heedsZones || layout.stayingInZone(shard, zone, source) < layout.zoneLimit(zone);
+    }
+
+    /**
+     * Whether the server's memory budget allows another replica once the running operations have finished. Until replicas
+     * that are leaving it are deleted, the server may still refuse; the instruction is then repeated.
+     */
+    public boolean hasFreeMemory(int target) {
+        return layout.replicas(target) < layout.server(target).replicasMax();
     }
 
     /** Whether the shard's data fits on the server's disk, beside all that is on its way and what has to stay free. */

@@ -10,6 +10,7 @@ public enum Obstacle {
     AVOIDED("to which copies have failed repeatedly"),
     HOLDS_REPLICA("already holding a replica of the shard"),
     ZONE_FULL("in a zone that already has its share of the replicas"),
+    MEMORY_FULL("with no room for another replica in its memory budget"),
     DISK_FULL("with too little free disk space");
 
     private final String text;

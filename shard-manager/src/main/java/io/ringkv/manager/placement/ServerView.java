@@ -18,6 +18,7 @@ import java.util.Objects;
  * @param isAvoided copies to it fail repeatedly: it is given nothing for a while
  * @param diskFreeBytes free bytes of its disk
  * @param diskTotalBytes size of its disk in bytes; 0 if not known, and then its disk is no limit
+ * @param replicasMax how many replicas its memory budget allows; {@link #UNLIMITED} if it reports no budget
  */
 public record ServerView(
         ServerId server,
@@ -29,7 +30,11 @@ public record ServerView(
         boolean isReadOnly,
         boolean isAvoided,
         long diskFreeBytes,
-        long diskTotalBytes) {
+        long diskTotalBytes,
+        int replicasMax) {
+
+    /** The replica limit of a server that reports none. */
+    public static final int UNLIMITED = Integer.MAX_VALUE;
 
     /** @throws IllegalArgumentException if a number of bytes is negative, or more is free than there is */
     public ServerView {
@@ -45,7 +50,7 @@ public record ServerView(
 
     /** A server that is ACTIVE and responsive, on a disk of unknown size. */
     public static ServerView active(ServerId server, String label, String zone) {
-        return new ServerView(server, label, zone, ServerState.ACTIVE, true, false, false, false, 0, 0);
+        return new ServerView(server, label, zone, ServerState.ACTIVE, true, false, false, false, 0, 0, UNLIMITED);
     }
 
     /** The same server in another state. */
@@ -60,7 +65,8 @@ public record ServerView(
                 isReadOnly,
                 isAvoided,
                 diskFreeBytes,
-                diskTotalBytes);
+                diskTotalBytes,
+                replicasMax);
     }
 
     /** The same server, responsive or not. */
@@ -75,7 +81,8 @@ public record ServerView(
                 isReadOnly,
                 isAvoided,
                 diskFreeBytes,
-                diskTotalBytes);
+                diskTotalBytes,
+                replicasMax);
     }
 
     /** The same server in another zone. */
@@ -90,7 +97,8 @@ public record ServerView(
                 isReadOnly,
                 isAvoided,
                 diskFreeBytes,
-                diskTotalBytes);
+                diskTotalBytes,
+                replicasMax);
     }
 
     /** The same server in or out of maintenance. */
@@ -105,7 +113,8 @@ public record ServerView(
                 isReadOnly,
                 isAvoided,
                 diskFreeBytes,
-                diskTotalBytes);
+                diskTotalBytes,
+                replicasMax);
     }
 
     /** The same server with another disk. */
@@ -120,7 +129,8 @@ public record ServerView(
                 isReadOnly,
                 isAvoided,
                 newFreeBytes,
-                newTotalBytes);
+                newTotalBytes,
+                replicasMax);
     }
 
     /** The same server, read-only or not. */
@@ -135,7 +145,8 @@ public record ServerView(
                 newReadOnly,
                 isAvoided,
                 diskFreeBytes,
-                diskTotalBytes);
+                diskTotalBytes,
+                replicasMax);
     }
 
     /** The same server, avoided or not. */
@@ -150,6 +161,23 @@ public record ServerView(
                 isReadOnly,
                 newAvoided,
                 diskFreeBytes,
-                diskTotalBytes);
+                diskTotalBytes,
+                replicasMax);
+    }
+
+    /** The same server with another replica limit. */
+    public ServerView withReplicasMax(int newReplicasMax) {
+        return new ServerView(
+                server,
+                label,
+                zone,
+                state,
+                isHeard,
+                isInMaintenance,
+                isReadOnly,
+                isAvoided,
+                diskFreeBytes,
+                diskTotalBytes,
+                newReplicasMax);
     }
 }

@@ -84,6 +84,24 @@ class ClusterControllerTest extends LeadingManager {
     }
 
     @Test
+    void waitsWithTheInitialPlacementUntilTheReplicasFitIntoMemory() {
+        lead(Clusters.bootstrapRecord(2, 6, 1));
+        server(2).allowsReplicas(2);
+        join(1, 2);
+        beatAll(3);
+        assertThat(log.state().isPlaced()).isFalse();
+        assertThat(controller.notices())
+                .singleElement()
+                .asString()
+                .contains("would hold 3 replicas, but its memory budget allows 2");
+
+        join(3);
+        beatAll(3);
+
+        assertThat(log.state().shardsOn(id(2))).hasSize(2);
+    }
+
+    @Test
     void waitsWhileTwoServersClaimOneAddress() {
         lead(Clusters.bootstrapRecord(2, 4, 2));
         join(1);

@@ -22,7 +22,9 @@ import io.ringkv.rpc.DigestAt;
 import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.Vitals;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -132,6 +134,7 @@ abstract class LeadingManager {
 
         final int number;
         final Map<Integer, ReplicaReport> replicas = new TreeMap<>();
+        Vitals vitals = Vitals.getDefaultInstance();
         boolean stopping;
         long ringEpochSeen;
         long sequence;
@@ -147,7 +150,14 @@ abstract class LeadingManager {
                     .setSequence(wantedSequence)
                     .addAllReplicas(replicas.values())
                     .setStopping(stopping)
+                    .setVitals(vitals)
                     .setRingEpochSeen(ringEpochSeen)
+                    .build();
+        }
+
+        void allowsReplicas(int count) {
+            vitals = Vitals.newBuilder()
+                    .setMemory(MemoryUse.newBuilder().setReplicasMax(count))
                     .build();
         }
 

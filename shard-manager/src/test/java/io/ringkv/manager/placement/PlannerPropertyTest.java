@@ -184,6 +184,31 @@ class PlannerPropertyTest {
     }
 
     @Test
+    void neverGivesAServerMoreReplicasThanItsMemoryAllows() {
+        for (long seed = 0; seed < SEEDED_CLUSTERS / 4; seed++) {
+            Random random = new Random(seed);
+            SimulatedPlacement cluster = new SimulatedPlacement("seed " + seed, randomView(random), random);
+            upset(cluster, random, 0);
+            upset(cluster, random, 1);
+            Layout before = new Layout(cluster.view());
+            for (int server = 0; server < before.servers(); server++) {
+                int limit = before.replicas(server) + random.nextInt(3);
+                cluster.change(before.server(server).server(), seen -> seen.withReplicasMax(limit));
+            }
+
+            cluster.settle();
+
+            checkRepaired("seed " + seed, cluster);
+            Layout after = new Layout(cluster.view());
+            for (int server = 0; server < after.servers(); server++) {
+                assertThat(after.replicas(server))
+                        .as("seed %d", seed)
+                        .isLessThanOrEqualTo(after.server(server).replicasMax());
+            }
+        }
+    }
+
+    @Test
     void plansTheSameWhateverTheOrderOfWhatItIsGiven() {
         for (long seed = 0; seed < SEEDED_CLUSTERS; seed++) {
             Random random = new Random(seed);

@@ -283,12 +283,12 @@ public final class SimulatedPlacement {
         }
     }
 
-    /** Whether a missing replica can certainly be made without crowding a zone: how full disks will be only the planner reckons. */
+    /** Whether a missing replica can certainly be made without crowding a zone: only the planner predicts disk and memory use. */
     private boolean hasPlaceInOtherZone(ShardView shard, ShardOperation operation) {
         return servers.values().stream()
                 .filter(server -> server.state() == ServerState.ACTIVE && server.isHeard() && !server.isInMaintenance())
                 .filter(server -> !shard.voters().contains(server.server()))
-                .filter(server -> server.diskTotalBytes() == 0)
+                .filter(server -> server.diskTotalBytes() == 0 && server.replicasMax() == ServerView.UNLIMITED)
                 .anyMatch(server -> shard.voters().stream()
                                 .filter(voter -> !voter.equals(operation.source()))
                                 .map(this::server)

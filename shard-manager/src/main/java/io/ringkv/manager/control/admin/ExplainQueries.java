@@ -8,6 +8,7 @@ import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationStatus;
 import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.placement.Planner;
+import io.ringkv.manager.placement.ServerView;
 import io.ringkv.manager.placement.ShardChange;
 import io.ringkv.manager.placement.ShardView;
 import io.ringkv.manager.placement.repair.Finding;
@@ -122,6 +123,12 @@ final class ExplainQueries {
                 .filter(shard -> id.equals(shard.leader()))
                 .count();
         tell("holds", held.size() + " replicas, and leads " + leads + " of them");
+        view.servers().stream()
+                .filter(seen -> seen.server().equals(id) && seen.replicasMax() != ServerView.UNLIMITED)
+                .forEach(seen -> tell(
+                        "memory",
+                        "Its budget allows " + seen.replicasMax() + " replicas"
+                                + (held.size() < seen.replicasMax() ? "." : ", so it gets no more.")));
         tell("without it", without(id, held));
         List<Operation> running = state.operations().concerning(id);
         tell(

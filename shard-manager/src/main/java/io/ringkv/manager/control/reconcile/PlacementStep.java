@@ -73,7 +73,34 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
                         + "; initial placement waits until one of them stops sending heartbeats.");
             }
         }
-        return new PlacementStep(place(state, ready, groups), "");
+        String shortage = memoryShortage(state, heartbeats, ready);
+        return shortage == null ? new PlacementStep(place(state, ready, groups), "") : waiting(shortage);
+    }
+
+    /** Names a server that would refuse some of its initial replicas; null if there is none. */
+    private static @Nullable String memoryShortage(
+            ClusterState state, HeartbeatCache heartbeats, List<RegisteredServer> servers) {
+        Map<ServerId, Integer> counts = FirstPlacement.replicasPerServer(
+                state.requireBootstrapRecord().settings().shards(), state.replicationFactor(), candidates(servers));
+        for (RegisteredServer server : servers) {
+            int needed = counts.getOrDefault(server.record().id(), 0);
+            int allowed =
+                    PlacementViews.replicasMax(heartbeats.latest(server.record().id()));
+            if (needed > allowed) {
+                return "Initial placement is waiting for memory: server "
+                        + server.record().label() + " would hold " + needed
+                        + " replicas, but its memory budget allows " + allowed
+                        + ". Restart it with more memory (RINGKV_HEAP), or add servers.";
+            }
+        }
+        return null;
+    }
+
+    private static List<Candidate> candidates(List<RegisteredServer> servers) {
+        return servers.stream()
+                .map(server ->
+                        new Candidate(server.record().id(), server.record().zone()))
+                .toList();
     }
 
     private static PlacementStep waiting(String reason) {
@@ -82,14 +109,10 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
 
     private static PlaceShards place(ClusterState state, List<RegisteredServer> servers, Supplier<GroupId> groups) {
         Ring ring = Ring.equalArcs(state.requireBootstrapRecord().settings().shards());
-        List<Candidate> candidates = servers.stream()
-                .map(server ->
-                        new Candidate(server.record().id(), server.record().zone()))
-                .toList();
         int level = Math.min(
                 ClusterState.HIGHEST_SHARD_LEVEL,
                 servers.stream().mapToInt(RegisteredServer::levelHighest).min().orElse(1));
-        List<PlacedShard> placed = FirstPlacement.place(ring.shards(), state.replicationFactor(), candidates);
+        List<PlacedShard> placed = FirstPlacement.place(ring.shards(), state.replicationFactor(), candidates(servers));
         List<ManagedShard> shards = new ArrayList<>(placed.size());
         List<Ring.Arc> arcs = ring.arcs();
         for (int i = 0; i < placed.size(); i++) {

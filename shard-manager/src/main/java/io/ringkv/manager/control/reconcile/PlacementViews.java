@@ -76,7 +76,15 @@ public final class PlacementViews {
                 latest != null && latest.getReadOnly(),
                 isAvoided.test(record.id()),
                 free,
-                total);
+                total,
+                replicasMax(latest));
+    }
+
+    /** How many replicas a server accepts according to its latest heartbeat. Servers of the first release report no limit. */
+    static int replicasMax(@Nullable HeartbeatRequest latest) {
+        return latest != null && latest.getVitals().hasMemory()
+                ? Math.max(0, latest.getVitals().getMemory().getReplicasMax())
+                : ServerView.UNLIMITED;
     }
 
     private static ShardView shard(

@@ -90,7 +90,7 @@ final class ReplicaBalancer implements ChainSearch.Passing {
             BitSet servers = (BitSet) servingInZone.get(zone).clone();
             servers.and(unseen);
             for (int server = servers.nextSetBit(0); server >= 0; server = servers.nextSetBit(server + 1)) {
-                if (canTakeAny(server, shards)) {
+                if (constraints.hasFreeMemory(server) && canTakeAny(server, shards)) {
                     target.accept(server);
                 }
             }

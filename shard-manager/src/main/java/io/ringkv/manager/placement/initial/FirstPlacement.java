@@ -8,6 +8,8 @@ import io.ringkv.manager.placement.Zones;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Places all shards of a new cluster at once.
@@ -55,10 +57,7 @@ public final class FirstPlacement {
      * @throws IllegalArgumentException if there are fewer servers than replicas, or one is given twice
      */
     public static List<PlacedShard> place(List<ShardId> shards, int replicationFactor, List<Candidate> candidates) {
-        List<Candidate> servers = new ArrayList<>(candidates);
-        servers.sort(Comparator.comparing(Candidate::server));
-        check(servers, replicationFactor);
-
+        List<Candidate> servers = sorted(candidates, replicationFactor);
         Zones zones = Zones.of(servers);
         int[] zoneLimits = ZoneLimits.perShard(zones, replicationFactor);
         int[] quotas = ReplicaQuotas.fill(zones, zoneLimits, shards.size(), replicationFactor);
@@ -70,6 +69,27 @@ public final class FirstPlacement {
             placed.add(new PlacedShard(shards.get(shard), leaderFirst(servers, voters[shard], leaders[shard])));
         }
         return List.copyOf(placed);
+    }
+
+    /** How many replicas {@link #place} gives each server. Much cheaper than placing them. */
+    public static Map<ServerId, Integer> replicasPerServer(
+            int shards, int replicationFactor, List<Candidate> candidates) {
+        List<Candidate> servers = sorted(candidates, replicationFactor);
+        Zones zones = Zones.of(servers);
+        int[] quotas =
+                ReplicaQuotas.fill(zones, ZoneLimits.perShard(zones, replicationFactor), shards, replicationFactor);
+        Map<ServerId, Integer> counts = new TreeMap<>();
+        for (int server = 0; server < quotas.length; server++) {
+            counts.put(servers.get(server).server(), quotas[server]);
+        }
+        return counts;
+    }
+
+    private static List<Candidate> sorted(List<Candidate> candidates, int replicationFactor) {
+        List<Candidate> servers = new ArrayList<>(candidates);
+        servers.sort(Comparator.comparing(Candidate::server));
+        check(servers, replicationFactor);
+        return servers;
     }
 
     private static void check(List<Candidate> sorted, int replicationFactor) {

@@ -125,6 +125,17 @@ class PlanTest {
     }
 
     @Test
+    void refusesToDrainWhenTheOthersHaveNoMemoryLeft() {
+        SimulatedPlacement cluster = SimulatedPlacement.placed(2, 6, "", "", "");
+        cluster.change(id(2), server -> server.withReplicasMax(4));
+        cluster.change(id(3), server -> server.withReplicasMax(4));
+
+        Plan plan = plan(cluster, new PlannedChange.Drain(id(1)));
+
+        assertThat(plan.refusals()).isNotEmpty().allMatch(sentence -> sentence.contains("memory budget"));
+    }
+
+    @Test
     void refusesToDrainWhenDisksAreTooFull() {
         SimulatedPlacement cluster = SimulatedPlacement.placed(2, 6, "", "", "");
         cluster.change(id(2), server -> server.withDisk(350, 1_000));
