@@ -57,6 +57,7 @@ final class ClusterChecks {
         checks.disks();
         checks.managerDisks();
         checks.found.addAll(VitalsChecks.of(view));
+        checks.found.addAll(MemoryBudgetCheck.of(view));
         checks.versions();
         checks.operations();
         checks.factor();
@@ -95,7 +96,16 @@ final class ClusterChecks {
             return; // only the manager leader has current reports of all shards
         }
         List<String> leaderless = shards(shard -> !ClusterView.isLed(shard));
-        if (!view.status().getPlaced()) {
+        if (!view.status().getPlaced()
+                && view.servers().size() >= view.status().getExpectedServers()
+                && view.status().getNoticesCount() > 0) {
+            found.add(DoctorFinding.failure(
+                    "leaders",
+                    "the shards are not placed. "
+                            + String.join(" ", view.status().getNoticesList()),
+                    "Nothing can be read or written.",
+                    "The manager places the shards once that is resolved. Run ringkv status to watch it."));
+        } else if (!view.status().getPlaced()) {
             found.add(DoctorFinding.failure(
                     "leaders",
                     "the shards are not placed: " + view.servers().size() + " of "

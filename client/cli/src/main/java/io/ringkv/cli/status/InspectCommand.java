@@ -6,6 +6,7 @@ import io.ringkv.cli.output.Table;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.Vitals;
@@ -80,7 +81,23 @@ public abstract class InspectCommand extends ClientCommand {
         object.put("clockAheadMillis", vitals.hasClockAheadMillis() ? vitals.getClockAheadMillis() : null);
         object.put("heapMaxBytes", vitals.getHeapMaxBytes());
         object.put("heapLiveBytes", vitals.getHeapLiveBytes());
+        object.put("memory", vitals.hasMemory() ? describe(vitals.getMemory()) : null);
         Build.parse(server.getVersion()).addTo(object);
+        return object;
+    }
+
+    private static Map<String, Object> describe(MemoryUse memory) {
+        Map<String, Object> object = new LinkedHashMap<>();
+        object.put("budgetBytes", memory.getBudgetBytes());
+        object.put("replicasMax", memory.getReplicasMax());
+        object.put("replicasFree", Math.max(0, memory.getReplicasMax() - memory.getReplicas()));
+        object.put("limitedByDirectMemory", memory.getLimitedByDirectMemory());
+        object.put("replicaHeapBytes", memory.getReplicaHeapBytes());
+        object.put("replicaDirectBytes", memory.getReplicaDirectBytes());
+        object.put("logCacheBytes", memory.getLogCacheBytes());
+        object.put("logCacheMaxBytes", memory.getLogCacheMaxBytes());
+        object.put("writeBufferBytes", memory.getWriteBufferBytes());
+        object.put("writeBufferMaxBytes", memory.getWriteBufferMaxBytes());
         return object;
     }
 

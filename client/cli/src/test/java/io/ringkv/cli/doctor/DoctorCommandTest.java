@@ -8,6 +8,7 @@ import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.ClusterViewTest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Disagreement;
+import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ServerState;
@@ -174,8 +175,50 @@ final class DoctorCommandTest {
                         status -> status.getServersBuilder(0).setReplicas(9)));
     }
 
+    static List<Arguments> memoryProblems() {
+        return List.of(
+                problem(
+                        "memory budget",
+                        DoctorFinding.Severity.WARNING,
+                        status -> memory(status).setReplicas(20)),
+                problem(
+                        "memory budget",
+                        DoctorFinding.Severity.WARNING,
+                        status -> memory(status).setReplicas(21)),
+                problem(
+                        "memory budget",
+                        DoctorFinding.Severity.WARNING,
+                        status -> memory(status).setLogCacheBytes(9 << 20)),
+                problem(
+                        "leaders",
+                        DoctorFinding.Severity.FAILURE,
+                        status -> status.setPlaced(false)
+                                .setExpectedServers(1)
+                                .addNotices("Initial placement is waiting for memory.")));
+    }
+
     private static Vitals.Builder vitals(ClusterStatus.Builder status) {
         return status.getServersBuilder(0).getVitalsBuilder();
+    }
+
+    private static MemoryUse.Builder memory(ClusterStatus.Builder status) {
+        return vitals(status)
+                .getMemoryBuilder()
+                .setBudgetBytes(64 << 20)
+                .setReplicasMax(20)
+                .setLogCacheMaxBytes(4 << 20);
+    }
+
+    @Test
+    void saysHowManyMoreReplicasFit() {
+        ClusterStatus status = with(change -> memory(change).setReplicas(6));
+
+        assertThat(MemoryBudgetCheck.of(new ClusterView(status)))
+                .singleElement()
+                .satisfies(finding -> {
+                    assertThat(finding.severity()).isEqualTo(DoctorFinding.Severity.OK);
+                    assertThat(finding.evidence()).contains("6 of 20 replicas", "14 more fit");
+                });
     }
 
     private static Arguments problem(
@@ -184,7 +227,7 @@ final class DoctorCommandTest {
     }
 
     @ParameterizedTest
-    @MethodSource("problems")
+    @MethodSource({"problems", "memoryProblems"})
     void findsEachProblem(String check, DoctorFinding.Severity severity, ClusterStatus status) {
         List<DoctorFinding> found = ClusterChecks.of(new ClusterView(status), List.of(), Map.of());
 

@@ -37,10 +37,12 @@ final class ClusterProcesses implements AutoCloseable {
     private final Path root;
     private final Path directory;
     private final int basePort;
+    private final List<String> shape;
     /** When the tests are broken off, nothing may be left behind. */
     private final Thread atExit = new Thread(this::killAll);
 
-    private ClusterProcesses(Path root, int basePort) {
+    private ClusterProcesses(Path root, int basePort, List<String> shape) {
+        this.shape = shape;
         this.root = root;
         this.directory = root.resolve("cluster");
         this.basePort = basePort;
@@ -48,7 +50,12 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a cluster below the directory and waits until it is ready. */
     static ClusterProcesses start(Path root) {
-        ClusterProcesses cluster = new ClusterProcesses(root, ClusterPorts.freeBase("127.0.0.1"));
+        return start(root, "--servers", "3", "--managers", "3");
+    }
+
+    /** Starts a cluster with these options of {@code scripts/cluster up}. */
+    static ClusterProcesses start(Path root, String... shape) {
+        ClusterProcesses cluster = new ClusterProcesses(root, ClusterPorts.freeBase("127.0.0.1"), List.of(shape));
         Runtime.getRuntime().addShutdownHook(cluster.atExit);
         try {
             cluster.up();
@@ -61,7 +68,10 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Starts whatever does not run, and waits until all is well. */
     void up() {
-        script("up", "--servers", "3", "--managers", "3", "--base-port", Integer.toString(basePort));
+        script(
+                "up",
+                Stream.concat(shape.stream(), Stream.of("--base-port", Integer.toString(basePort)))
+                        .toArray(String[]::new));
     }
 
     /** {@code kill -9}, and waits until they are gone. */
