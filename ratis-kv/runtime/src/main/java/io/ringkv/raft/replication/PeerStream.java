@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 final class PeerStream implements StreamObserver<ReplicationFrame> {
     private static final Logger LOG = LoggerFactory.getLogger(PeerStream.class);
 
-    /** Bounds what gRPC buffers here, and what waits for the disk on the other server. */
-    private static final long UNACKNOWLEDGED_BYTES_MAX = 8L << 20;
+    /** Bounds what gRPC buffers here, what heartbeats wait behind, and what waits for the other server's disk. */
+    private static final long UNACKNOWLEDGED_BYTES_MAX = 2L << 20;
 
     final long peer;
 

@@ -48,12 +48,12 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
 
     /**
      * Checks that a request changes neither term, role nor leader. For these Ratis writes a file or waits for a thread,
-     * which must not happen on an event loop.
+     * which must not happen on an event loop. Also checks that it only extends the log.
      */
     private void checkSteadyState(AppendEntriesRequestProto request) throws IOException {
         RaftRpcRequestProto header = request.getServerRequest();
-        DivisionInfo info = server.getDivision(ProtoUtils.toRaftGroupId(header.getRaftGroupId()))
-                .getInfo();
+        RaftServer.Division division = server.getDivision(ProtoUtils.toRaftGroupId(header.getRaftGroupId()));
+        DivisionInfo info = division.getInfo();
         RaftPeerId leader = info.getLeaderId();
         if (info.getLifeCycleState() != LifeCycle.State.RUNNING
                 || !info.isFollower()
@@ -61,6 +61,12 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
                 || leader == null
                 || !leader.toByteString().equals(header.getRequestorId())) {
             throw new IOException("this member does not follow that leader in that term");
+        }
+        // A request that the Raft port has overtaken would make Ratis forget every configuration that follows its first
+        // entry (Ratis: ServerState#updateConfiguration), although the log keeps them.
+        if (request.getEntriesCount() > 0
+                && request.getEntries(0).getIndex() != division.getRaftLog().getNextIndex()) {
+            throw new IOException("the entries do not continue this log");
         }
     }
 

@@ -6,10 +6,13 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
+import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.server.leader.FollowerInfo;
-import org.apache.ratis.server.protocol.TermIndex;
+import org.jspecify.annotations.Nullable;
 
 /** The leader's side of one follower of one group while it is on a stream. Confined to the replicator's loop. */
 final class StreamedFollower {
@@ -22,6 +25,9 @@ final class StreamedFollower {
     /** With the bound on a stream's bytes, this keeps the follower's log queue from filling and blocking its loop. */
     private static final int UNACKNOWLEDGED_ENTRIES_MAX = 1_024;
 
+    /** So often a request carries the commit indexes of all members, by which a replica notices that it lost entries. */
+    private static final long COMMIT_INFOS_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
+
     /** Entries that were sent in one request. */
     private record Request(long lastIndex, int bytes, long sentNanos) {}
 
@@ -32,6 +38,8 @@ final class StreamedFollower {
 
     private final FollowerInfo info;
     private final Deque<Request> unacknowledged = new ArrayDeque<>();
+    private @Nullable RaftRpcRequestProto header;
+    private long commitInfosNanos;
     private long next;
     private long sentNanos;
     private long answeredNanos;
@@ -88,13 +96,29 @@ final class StreamedFollower {
 
     /** The stream is ordered, so every request may name the last entry that was sent as its predecessor. */
     private void send(List<LogEntryProto> entries, long now) {
-        AppendEntriesRequestProto request = appender.getLeaderState()
-                .newAppendEntriesRequestProto(info, entries, TermIndex.valueOf(appender.term(), next - 1), 0);
-        if (request.getLeaderCommit() > group.announcedCommit()) {
-            request =
-                    request.toBuilder().setLeaderCommit(group.announcedCommit()).build();
+        long term = appender.term();
+        long commit = Math.min(group.announcedCommit(), next - 1 + entries.size());
+        // Checked after the commit index was read: a later leader's commit index says nothing about this term's
+        // entries.
+        if (appender.getServer().getInfo().getCurrentTerm() != term) {
+            throw new IllegalStateException("the term is over");
         }
-        stream.send(sequence, request);
+        AppendEntriesRequestProto.Builder request;
+        if (header == null || now - commitInfosNanos >= COMMIT_INFOS_NANOS) {
+            request = appender.getLeaderState().newAppendEntriesRequestProto(info, List.of(), null, 0).toBuilder();
+            header = request.getServerRequest();
+            commitInfosNanos = now;
+        } else {
+            request = AppendEntriesRequestProto.newBuilder().setServerRequest(header);
+        }
+        stream.send(
+                sequence,
+                request.setLeaderTerm(term)
+                        .setPreviousLog(
+                                TermIndexProto.newBuilder().setTerm(term).setIndex(next - 1))
+                        .addAllEntries(entries)
+                        .setLeaderCommit(commit)
+                        .build());
         sentNanos = now;
         info.updateLastRpcSendTime(entries.isEmpty());
     }

@@ -61,7 +61,7 @@ final class StreamedGroup {
 
     /** Ratis calls this on any thread after each append, and several times when the commit index moves. */
     void wake() {
-        if (logEnd() > seenEnd && woken.compareAndSet(false, true)) {
+        if (!woken.get() && logEnd() > seenEnd && woken.compareAndSet(false, true)) {
             replicator.execute(this::sendNewEntries);
         }
     }

@@ -57,6 +57,8 @@ final class SwitchingAppender extends LogAppenderBase {
         if (!stopped) {
             HandoverAppender next = grpcAppenders.get();
             grpc = next;
+            // Until it has sent a request, Ratis' appender polls without waiting.
+            next.triggerHeartbeat();
             next.startFor(this);
         }
     }

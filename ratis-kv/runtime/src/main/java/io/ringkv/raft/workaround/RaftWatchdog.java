@@ -62,6 +62,10 @@ public final class RaftWatchdog implements AutoCloseable {
     private static final long HAND_OVER_MILLIS = 2_000;
     private static final int REACH_MILLIS = 1_000;
     private static final long NEXT_CONNECTION_MILLIS = 10_000;
+
+    /** If the member answers on a stream, its silence in some group more likely means that one replica is closed. */
+    private static final long NEXT_CONNECTION_STREAMED_MILLIS = 60_000;
+
     private static final int CHECKS_BEFORE_UNBLOCKING = 10;
     private static final int CHECKS_WITHOUT_ENTRY = 10;
 
@@ -113,6 +117,9 @@ public final class RaftWatchdog implements AutoCloseable {
 
         /** Peers on which the member of some group appears to be closed. */
         private final Set<Long> closed = new HashSet<>();
+
+        /** Members that answer on a replication stream. */
+        private final Set<Long> streamed = new HashSet<>();
     }
 
     private static final class DivisionHistory {
@@ -171,6 +178,7 @@ public final class RaftWatchdog implements AutoCloseable {
             checkDisk(division, before.writes);
             division.elections().checkReplay();
             Set<Long> streamed = streamedMembers(division);
+            seen.streamed.addAll(streamed);
             if (state.running() && state.leader()) {
                 before.withoutLeader = 0;
                 checkLeader(division, state, streamed, before, seen);
@@ -200,7 +208,11 @@ public final class RaftWatchdog implements AutoCloseable {
         missed.forEach((member, address) -> {
             boolean isSilent = seen.silentMillis.getOrDefault(member, Long.MAX_VALUE) >= silenceTimeoutMillis;
             if ((isSilent || takesNothing(member) || burdened.contains(member)) && connected.add(member)) {
-                connect(member, address, !isSilent);
+                connect(
+                        member,
+                        address,
+                        !isSilent,
+                        seen.streamed.contains(member) ? NEXT_CONNECTION_STREAMED_MILLIS : NEXT_CONNECTION_MILLIS);
             }
         });
     }
@@ -285,7 +297,7 @@ public final class RaftWatchdog implements AutoCloseable {
         }
     }
 
-    private void connect(long member, String address, boolean isForEntries) {
+    private void connect(long member, String address, boolean isForEntries, long pauseMillis) {
         runOnWorker(() -> {
             try {
                 if (isReachable(address)) {
@@ -296,14 +308,14 @@ public final class RaftWatchdog implements AutoCloseable {
                     }
                 }
             } finally {
-                allowAgain(member);
+                allowAgain(member, pauseMillis);
             }
         });
     }
 
-    private void allowAgain(long member) {
+    private void allowAgain(long member, long pauseMillis) {
         try {
-            var unused = timer.schedule(() -> connected.remove(member), NEXT_CONNECTION_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = timer.schedule(() -> connected.remove(member), pauseMillis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
             LOG.debug("event=watch-ends", e);
         }

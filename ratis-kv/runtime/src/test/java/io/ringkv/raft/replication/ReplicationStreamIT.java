@@ -37,6 +37,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
@@ -189,14 +190,14 @@ class ReplicationStreamIT {
         LogPosition last = leader.lastLogged();
         long term = last.term();
         ReplicationFrame.Builder frame = ReplicationFrame.newBuilder()
-                .addMessages(heartbeat(1, from, other, term, last.index()))
-                .addMessages(heartbeat(2, other, to, term, last.index()))
-                .addMessages(heartbeat(3, from, to, term + 1, last.index()));
+                .addMessages(request(1, from, other, term, last.index()))
+                .addMessages(request(2, other, to, term, last.index()))
+                .addMessages(request(3, from, to, term + 1, last.index()));
         // A hundred rejections at one index would make the replica give itself up as having lost entries.
         for (int i = 0; i < 200; i++) {
-            frame.addMessages(heartbeat(4, from, to, term, last.index() + 10));
+            frame.addMessages(request(4, from, to, term, last.index() + 10));
         }
-        frame.addMessages(heartbeat(5, from, to, term, last.index()));
+        frame.addMessages(request(5, from, to, term, last.index()));
 
         List<ReplicationMessage> replies = call(to, frame.build());
 
@@ -210,8 +211,30 @@ class ReplicationStreamIT {
         assertThat(nodes.division(to, group).state().term()).isEqualTo(term);
     }
 
-    private ReplicationMessage heartbeat(long sequence, long from, long to, long term, long previous) {
+    /** After a fallback, the Raft port may deliver a change of voters before the stream delivers an older request. */
+    @Test
+    void refusesEntriesThatTheRaftPortHasOvertaken() throws IOException {
+        RaftDivision leader = streamingLeader(3);
+        long to = followersOf(leader).get(0);
+        get(leader.propose(bytes("a")));
+        awaitEverywhere(3, List.of("a"));
+        LogPosition last = leader.lastLogged();
+        LogEntryProto old = leader.ratis().getRaftLog().get(last.index());
+
+        List<ReplicationMessage> replies = call(
+                to,
+                ReplicationFrame.newBuilder()
+                        .addMessages(request(1, nodes.idOf(leader), to, last.term(), last.index() - 1, old))
+                        .build());
+
+        await("the reply", () -> !replies.isEmpty());
+        assertThat(replies.get(0).getRefusal()).contains("do not continue this log");
+    }
+
+    private ReplicationMessage request(
+            long sequence, long from, long to, long term, long previous, LogEntryProto... entries) {
         AppendEntriesRequestProto request = AppendEntriesRequestProto.newBuilder()
+                .addAllEntries(List.of(entries))
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setRequestorId(RaftIds.peer(from).toByteString())
                         .setReplyId(RaftIds.peer(to).toByteString())
