@@ -19,7 +19,6 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
-    <test.integration.processes>2</test.integration.processes>
   </properties>
 
   <dependencies>

@@ -40,7 +40,8 @@ final class ServerLifeIT {
             assertThat(removed.getChanged()).isTrue();
             assertThat(change(cluster.client(), remove("s4")).getChanged()).isFalse();
             assertStopsAsRemoved(cluster);
-            assertThat(history(cluster.client())).contains("server s4 is being drained", "server s4 removed permanently");
+            assertThat(history(cluster.client()))
+                    .contains("server s4 is being drained", "server s4 removed permanently");
             cluster.stop("s4");
             cluster.restart("s4");
             assertStopsAsRemoved(cluster);
