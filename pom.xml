@@ -48,8 +48,8 @@
     <test.includedTags />
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
-    <!-- JVMs that run a module's integration tests in parallel (at most 4); the tests mostly wait for elections. -->
-    <test.integration.processes>3</test.integration.processes>
+    <!-- JVMs that run a module's integration tests in parallel (at most 9); the tests mostly wait for elections. -->
+    <test.integration.processes>5</test.integration.processes>
     <!-- The JUnit option stops a hanging test with a stack trace long before the fork is killed without one. -->
     <test.defaultTimeout>5 m</test.defaultTimeout>
 
@@ -576,6 +576,7 @@
           <configuration>
             <argLine>@{argLine} -XX:+UseParallelGC -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
+            <forkCount>2</forkCount>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <includes>

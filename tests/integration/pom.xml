@@ -19,6 +19,8 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
+    <!-- These tests start whole clusters, which keep the cores busy. At most 4: see ClusterPorts. -->
+    <test.integration.processes>3</test.integration.processes>
   </properties>
 
   <dependencies>
@@ -59,4 +61,30 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- System tests and long tests start clusters of processes, which need the machine to themselves. -->
+    <profile>
+      <id>system</id>
+      <activation>
+        <property>
+          <name>system</name>
+        </property>
+      </activation>
+      <properties>
+        <test.integration.processes>1</test.integration.processes>
+      </properties>
+    </profile>
+    <profile>
+      <id>soak</id>
+      <activation>
+        <property>
+          <name>soak</name>
+        </property>
+      </activation>
+      <properties>
+        <test.integration.processes>1</test.integration.processes>
+      </properties>
+    </profile>
+  </profiles>
 </project>

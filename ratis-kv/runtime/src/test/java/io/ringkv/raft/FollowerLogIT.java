@@ -131,7 +131,7 @@ class FollowerLogIT {
      * entry, and then acknowledges the entry to the former leader.
      */
     @Test
-    void doesNotVoteWhileItTakesAnEntry() {
+    void doesNotVoteWhileItTakesAnEntry() throws InterruptedException {
         nodes.create(group, 1, 2, 3);
         RaftDivision leader = nodes.awaitLeader(group);
         long next = nodes.idOf(leader) % 3 + 1;
@@ -139,6 +139,7 @@ class FollowerLogIT {
         AtomicBoolean taking = new AtomicBoolean();
         AtomicReference<@Nullable Boolean> votedMeanwhile = new AtomicReference<>();
         CountDownLatch goOn = new CountDownLatch(1);
+        CountDownLatch asked = new CountDownLatch(1);
         CodeInjectionForTesting.put("RaftServerImpl.appendEntries", (local, remote, args) -> {
             if (local.equals(RaftIds.peer(slow))
                     && ((AppendEntriesRequestProto) args[1]).getEntriesCount() > 0
@@ -152,14 +153,21 @@ class FollowerLogIT {
         CodeInjectionForTesting.put("RaftServerImpl.requestVote", (local, remote, args) -> {
             if (local.equals(RaftIds.peer(slow))) {
                 votedMeanwhile.compareAndSet(null, taking.get());
+                asked.countDown();
+            } else if (asked.getCount() > 0) {
+                // A candidate that wins without the slow member may never send it the request.
+                throw new IllegalStateException("cut by the test");
             }
             return false;
         });
 
         get(leader.propose(bytes("a")));
         await("an entry that is being taken", taking::get);
-        CompletableFuture<Void> transfer = leader.transferLeadership(next, TimeUnit.SECONDS.toMillis(10));
-        get(transfer);
+        long term = leader.state().term();
+        var unusedTransfer = leader.transferLeadership(next, TimeUnit.SECONDS.toMillis(10));
+        await("the election", () -> nodes.division(next, group).state().term() > term);
+        // As long as it takes the request to arrive, if nothing keeps it back.
+        boolean unused = asked.await(1, TimeUnit.SECONDS);
         goOn.countDown();
         await("a request for a vote", () -> votedMeanwhile.get() != null);
         assertThat(votedMeanwhile.get()).isFalse();

@@ -3,9 +3,6 @@ package io.ringkv.manager.control;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.manager.operation.OperationKind;
-import java.io.FileDescriptor;
-import java.io.FileOutputStream;
-import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.Locale;
@@ -26,7 +23,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class ManagerSimulationTest {
 
-    private static final PrintStream OUT = new PrintStream(new FileOutputStream(FileDescriptor.out), true);
     private static final double MILLIS_PER_HOUR = 3_600_000.0;
 
     /** Virtual time of all clusters of the default run together. Nearly all of it is idle time, which is skipped. */
@@ -67,7 +63,7 @@ class ManagerSimulationTest {
             faults += cluster.faults.faults();
             operatorActions += cluster.faults.operatorActions();
         }
-        OUT.printf(
+        System.out.printf(
                 Locale.ROOT,
                 "%d clusters: %.1f hours simulated, %.0f idle hours skipped, %d events, %d faults, %d operator actions;"
                         + " operations by outcome %s, completed by kind %s%n",

@@ -27,10 +27,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the lab against real servers: correct behaviour passes, and a falsified history fails. */
+@Tag("system")
 final class LabIT {
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit

@@ -23,6 +23,7 @@ import io.ringkv.raft.proto.ReplicationGrpc;
 import io.ringkv.raft.proto.ReplicationMessage;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.ForgetfulRelay;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -58,7 +59,7 @@ class ReplicationStreamIT {
     private final EventLoops clientLoops = closing.add(EventLoops.start(1, "test-client"));
     private final Map<Long, Listener> listeners = new ConcurrentHashMap<>();
 
-    private final Map<Long, HostPort> addresses = new ConcurrentHashMap<>();
+    private final Map<Long, ForgetfulRelay> relays = new ConcurrentHashMap<>();
 
     @AfterEach
     void stop() {
@@ -148,6 +149,21 @@ class ReplicationStreamIT {
 
         awaitEverywhere(3, List.of("a"));
         assertThat(replicator(leader).isStreaming(RaftIds.group(group), old)).isFalse();
+    }
+
+    @Test
+    void replacesAConnectionThatAFirewallHasDropped() throws IOException {
+        RaftDivision leader = streamingLeader(2);
+        long follower = 3 - nodes.idOf(leader);
+        long fallbacks = replicator(leader).fallbacks();
+        Objects.requireNonNull(relays.get(follower)).forget();
+
+        nodes.write(group, "a");
+
+        assertThat(replicator(leader).fallbacks()).isGreaterThan(fallbacks);
+        awaitStreams(nodes.awaitLeader(group), 1);
+        nodes.write(group, "b");
+        awaitEverywhere(2, List.of("a", "b"));
     }
 
     /** The test kit cuts links at this injection point. */
@@ -286,10 +302,10 @@ class ReplicationStreamIT {
         return leader;
     }
 
-    private Listener listen(long id, EventLoops loops) {
+    private Listener listen(long id, EventLoops loops) throws IOException {
         Listener listener = closing.add(Listener.listen("peer", "127.0.0.1", 0, Limits.MAX_FRAME_BYTES, loops));
         listeners.put(id, listener);
-        addresses.put(id, new HostPort("127.0.0.1", listener.port()));
+        relays.put(id, closing.add(new ForgetfulRelay(listener.port())));
         return listener;
     }
 
@@ -298,7 +314,7 @@ class ReplicationStreamIT {
     }
 
     private HostPort address(long id) {
-        return Objects.requireNonNull(addresses.get(id));
+        return HostPort.parse(Objects.requireNonNull(relays.get(id)).address());
     }
 
     private Replicator replicator(RaftDivision division) {

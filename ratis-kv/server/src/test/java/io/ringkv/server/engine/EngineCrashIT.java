@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * An engine in another process is killed at random moments: while it applies, drains, writes or loads a snapshot,
  * closes or opens. Guards against: that a later open shows a state that never was.
  */
+@Tag("system")
 class EngineCrashIT {
 
     private static final int LIVES = 14;

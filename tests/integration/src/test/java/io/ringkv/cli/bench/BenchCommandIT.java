@@ -16,10 +16,12 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code ringkv bench}: cluster changes under load, and the subcommands p1 and p2. */
+@Tag("system")
 final class BenchCommandIT {
     @SuppressWarnings("NullAway.Init") // set before all tests
     private static EmbeddedCluster cluster;

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Whichever process is killed at whichever step of a move, the move ends, and nothing is left behind. */
+@Tag("system")
 final class InterruptedMovesIT {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     @SuppressWarnings("NullAway.Init") // set by JUnit

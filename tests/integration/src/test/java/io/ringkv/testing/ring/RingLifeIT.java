@@ -8,6 +8,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers join, die, return and leave; managers die; the ring looks after itself, and clients notice nothing but time. */
+@Tag("system")
 final class RingLifeIT {
     private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
     private static final Duration DOWN_AFTER_OF_PROCESSES = Duration.ofSeconds(8);
@@ -55,7 +56,6 @@ final class RingLifeIT {
     }
 
     @Test
-    @Tag("system")
     void theReplicationFactorChanges() {
         changeReplicationFactor(new EmbeddedLauncher(), DOWN_AFTER);
     }
