@@ -28,6 +28,7 @@
     <module>tests/testkit</module>
     <module>tests/lab</module>
     <module>ratis-kv/app</module>
+    <module>tests/simulation</module>
     <module>tests/integration</module>
   </modules>
 
@@ -135,6 +136,12 @@
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-manager</artifactId>
         <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-manager</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
       </dependency>
       <dependency>
         <groupId>io.ringkv</groupId>

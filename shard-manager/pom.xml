@@ -33,11 +33,25 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
-    <!-- The manager's simulation runs the rules that real servers apply to instructions. -->
-    <dependency>
-      <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-server</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <!-- Test support classes for other modules. Built even without tests, because Maven resolves it in any case. -->
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration>
+              <skip>false</skip>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>
