@@ -49,7 +49,7 @@ build_now() { # root
   toolchain_say "building RingKV (first run takes some minutes) ..."
   # The marker is as old as the start of the build: what changes meanwhile counts as newer.
   touch "$marker"
-  if ! (cd "$1" && "$MVN" -B -ntp -pl ratis-kv/app -am package -Dmaven.test.skip -Dspotless.check.skip \
+  if ! (cd "$1" && "$MVN" -B -ntp -pl ratis-kv/app -am package -Dmaven.test.skip -Dlint.skip -Dspotless.check.skip \
     -Ddistribution.archive.skip) >"$log" 2>&1 </dev/null; then
     grep '^\[ERROR\]' "$log" | head -n 20 >&2 || tail -n 20 "$log" >&2
     toolchain_say "ringkv: the build failed; all of its output is in $log"

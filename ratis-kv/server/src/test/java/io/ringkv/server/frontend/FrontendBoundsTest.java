@@ -128,9 +128,7 @@ class FrontendBoundsTest {
     void givesBackTheMemoryOfStreamsThatWentAway() throws Exception {
         try (FrontendHarness frontend = new FrontendHarness()) {
             TestStream stream = frontend.stream();
-            stream.send(put(1, 1, 1_000));
-            Await.until("the first entry", () -> frontend.replica.undecided() == 1);
-            stream.send(put(1, 2, 1_000));
+            stream.send(put(1, 1, 1_000), put(1, 2, 1_000));
             frontend.barrier.hold();
             stream.send(get(3));
             Await.until("all arrived", () -> frontend.replica.undecided() == 1 && frontend.barrier.held() == 1);

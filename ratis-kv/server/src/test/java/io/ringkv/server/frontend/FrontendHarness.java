@@ -84,11 +84,8 @@ public final class FrontendHarness implements AutoCloseable {
                 limits,
                 new LogEntryWriter(FakeReplica.SELF, InstantSource.system()),
                 clock,
-                new GroupCommit(
-                        limits,
-                        clock,
-                        timer,
-                        task -> EventLoops.running(loops.group()).execute(task)),
+                // Proposes at the first write, so that tests decide what shares an entry.
+                new GroupCommit(limits, clock, timer, Runnable::run),
                 new BatchMetrics(meters));
         service = KvService.of(new KvService.Parts(
                 loops.group(),

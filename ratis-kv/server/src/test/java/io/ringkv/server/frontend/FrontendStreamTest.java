@@ -184,12 +184,14 @@ class FrontendStreamTest {
         stream.send(get(42, "k"));
         stream.awaitReply();
 
+        replicaApplies(1);
+        stream.awaitReply();
         awaitUndecided(1);
         // Not beside the loop: it may come by at any time and send what is there.
         frontend.onLoop(frontend.replica::applyNext);
-        stream.awaitReplies(41);
+        stream.awaitReplies(40);
 
-        assertThat(stream.repliesPerFrame()).containsExactly(1, 41);
+        assertThat(stream.repliesPerFrame()).containsExactly(1, 1, 40);
     }
 
     @Test
