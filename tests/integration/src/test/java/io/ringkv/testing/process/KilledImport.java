@@ -67,10 +67,10 @@ final class KilledImport {
         assertThat(killed).as("killed after %d records", fed).isTrue();
     }
 
-    /** By the progress file. */
+    /** The count in the progress file, which follows the header and the cluster id. */
     private int acknowledged() {
         return Files.exists(progress)
-                ? Integer.parseInt(CommandRun.read(progress).lines().toList().get(1))
+                ? Integer.parseInt(CommandRun.read(progress).lines().toList().get(2))
                 : 0;
     }
 
