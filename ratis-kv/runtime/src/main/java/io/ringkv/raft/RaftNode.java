@@ -35,6 +35,7 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.storage.RaftStorage;
 import org.apache.ratis.util.ExitUtils;
 import org.apache.ratis.util.JavaUtils;
@@ -322,6 +323,14 @@ public final class RaftNode implements AutoCloseable {
         public long term() {
             RaftDivision division = division(group);
             return division == null ? 0 : division.ratis().getInfo().getCurrentTerm();
+        }
+
+        @Override
+        public boolean hasConfigurationAfter(TermIndex entry) {
+            RaftDivision division = division(group);
+            return division != null
+                    && division.ratis().getRaftConf().getLogEntryIndex() > entry.getIndex()
+                    && division.ratis().getRaftLog().contains(entry);
         }
 
         @Override

@@ -20,6 +20,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  *       {@code RaftServerImpl#appendEntriesAsync}). A thread that is delayed in between could append out of order, or
  *       acknowledge a former leader's entry after a vote for a new leader that lacks it.
  *   <li>It caps the leader's commit index (see {@link LeaderCommit}).
+ *   <li>It keeps a late request from erasing configurations (see {@link RepeatedAppend}).
  *   <li>It rejects calls that Ratis must not see (see {@link CallAdmission}).
  * </ul>
  */
@@ -67,6 +69,9 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
 
         /** The present term; 0 when it cannot be asked. */
         long term();
+
+        /** Whether the log has this entry, and a configuration after it. */
+        boolean hasConfigurationAfter(TermIndex entry);
 
         /** The log lacks what this member acknowledged. Called on a network thread: must be short. */
         void onEntriesLost(String how);
@@ -189,7 +194,17 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                     elects = of(request.getServerRequest());
                 }
                 InterceptedGroup tracked = bound;
-                oneAtATime(bound, () -> super.onMessage(sanitized(message, tracked)));
+                oneAtATime(bound, () -> {
+                    AppendEntriesReplyProto skip =
+                            tracked != null && message instanceof AppendEntriesRequestProto request
+                                    ? RepeatedAppend.replyTo(request, tracked.member)
+                                    : null;
+                    if (skip == null) {
+                        super.onMessage(sanitized(message, tracked));
+                    } else {
+                        answers.replyInsteadOfRatis(skip);
+                    }
+                });
             }
 
             @Override
@@ -239,6 +254,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
         private volatile @Nullable RequestVoteRequestProto asked;
 
         private final AtomicBoolean isClosed = new AtomicBoolean();
+        private boolean headersSent;
 
         InterceptedCall(ServerCall<Q, R> call) {
             super(call);
@@ -252,18 +268,37 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
             }
         }
 
+        @SuppressWarnings("unchecked") // the call is one for appends
+        void replyInsteadOfRatis(AppendEntriesReplyProto reply) {
+            sendHeaders(new Metadata());
+            send((R) reply);
+            request(1);
+        }
+
+        @Override
+        public synchronized void sendHeaders(Metadata headers) {
+            if (!headersSent) {
+                headersSent = true;
+                super.sendHeaders(headers);
+            }
+        }
+
+        /** gRPC allows one sender at a time, and Ratis replies on threads of its own. */
+        private synchronized void send(R message) {
+            super.sendMessage(message);
+        }
+
         @Override
         @SuppressWarnings("unchecked") // a message is replaced by one of its type
         public void sendMessage(R message) {
             if (message instanceof AppendEntriesReplyProto reply) {
-                super.sendMessage((R) checkAndRecord(reply));
+                send((R) checkAndRecord(reply));
                 return;
             }
             if (message instanceof RequestVoteReplyProto reply) {
                 recordReply(reply, asked);
                 InterceptedGroup tracked = of(reply.getServerReply());
-                super.sendMessage(
-                        (R) (tracked != null && tracked.isBeginning ? counted(reply, tracked.file.ackState()) : reply));
+                send((R) (tracked != null && tracked.isBeginning ? counted(reply, tracked.file.ackState()) : reply));
                 return;
             }
             if (message instanceof InstallSnapshotReplyProto reply) {
@@ -272,7 +307,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                     tracked.file.answers(reply.getTerm());
                 }
             }
-            super.sendMessage(message);
+            send(message);
         }
     }
 

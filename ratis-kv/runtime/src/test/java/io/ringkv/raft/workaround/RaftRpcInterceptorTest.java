@@ -21,6 +21,7 @@ import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -73,11 +74,7 @@ class RaftRpcInterceptorTest {
         RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(1));
         RaftGroupId group = RaftGroupId.randomId();
         Opening member = new Opening();
-        AppendEntriesRequestProto heartbeat = AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(RaftRpcRequestProto.newBuilder()
-                        .setReplyId(RaftIds.peer(1).toByteString())
-                        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())))
-                .build();
+        AppendEntriesRequestProto heartbeat = append(group);
 
         Appends early = new Appends(interceptor);
         // Of a group that it does not know Ratis drops a heartbeat, and keeps the stream.
@@ -94,6 +91,43 @@ class RaftRpcInterceptorTest {
         assertThat(early.happened).containsExactly("admitted", "ended UNAVAILABLE");
         assertThat(later.happened).containsExactly("admitted", "admitted");
         interceptor.releaseAll();
+    }
+
+    /** Guards against this failure: a late request makes the follower use the voters from before a change. */
+    @Test
+    void keepsRepeatedEntriesFromRatisWhenAConfigurationFollowsThem(@TempDir Path directory) throws IOException {
+        RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(1));
+        RaftGroupId group = RaftGroupId.randomId();
+        Opening member = new Opening();
+        member.isOpen = true;
+        member.configurationIndex = 7;
+        interceptor.track(group, AckStateFile.open(directory, new RaftMeta(1, RaftMeta.NOBODY)), member, false);
+        Appends appends = new Appends(interceptor);
+
+        appends.listener.onMessage(append(group, 4, 5));
+        appends.listener.onMessage(append(group, 6));
+        appends.listener.onMessage(append(group, 7));
+
+        assertThat(appends.happened)
+                .containsExactly(
+                        "headers",
+                        "INCONSISTENCY 6",
+                        "ready for more",
+                        "INCONSISTENCY 7",
+                        "ready for more",
+                        "admitted");
+        interceptor.releaseAll();
+    }
+
+    private static AppendEntriesRequestProto append(RaftGroupId group, long... indexes) {
+        AppendEntriesRequestProto.Builder request = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder()
+                        .setReplyId(RaftIds.peer(1).toByteString())
+                        .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString())));
+        for (long index : indexes) {
+            request.addEntries(LogEntryProto.newBuilder().setIndex(index));
+        }
+        return request.build();
     }
 
     /** A stream from a leader, with Ratis behind the interceptor. */
@@ -122,13 +156,19 @@ class RaftRpcInterceptorTest {
         }
 
         @Override
-        public void request(int messages) {}
+        public void request(int messages) {
+            happened.add("ready for more");
+        }
 
         @Override
-        public void sendHeaders(Metadata headers) {}
+        public void sendHeaders(Metadata headers) {
+            happened.add("headers");
+        }
 
         @Override
-        public void sendMessage(AppendEntriesReplyProto reply) {}
+        public void sendMessage(AppendEntriesReplyProto reply) {
+            happened.add(reply.getResult() + " " + reply.getNextIndex());
+        }
 
         @Override
         public boolean isCancelled() {
@@ -136,9 +176,10 @@ class RaftRpcInterceptorTest {
         }
     }
 
-    /** Knows nothing of its log. */
+    /** Knows only where the last configuration of its log is. */
     private static final class Opening implements RaftRpcInterceptor.Member {
         boolean isOpen;
+        long configurationIndex = -1;
 
         @Override
         public boolean isOpen() {
@@ -163,6 +204,11 @@ class RaftRpcInterceptorTest {
         @Override
         public long term() {
             return 0;
+        }
+
+        @Override
+        public boolean hasConfigurationAfter(TermIndex entry) {
+            return entry.getIndex() < configurationIndex;
         }
 
         @Override

@@ -291,7 +291,10 @@ class ReplicaChangesIT {
         hosts.awaitValue(4, shard, "a", "1");
         hosts.start(killed);
         hosts.awaitValue(killed, shard, "b", "2");
-        assertThat(hosts.report(killed, shard).getVotersList()).isEqualTo(Changes.ids(1, 2, 3, 4));
+        // While Ratis handles a repeated request, it shows the configuration from before that request for a moment.
+        await(
+                "the restarted server to use the new voters",
+                () -> hosts.report(killed, shard).getVotersList().equals(Changes.ids(1, 2, 3, 4)));
     }
 
     @Test
