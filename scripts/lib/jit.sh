@@ -1,0 +1,25 @@
+# JVM options that make a process fast soon after its start. docs/performance.md has the measurements.
+# shellcheck shell=bash
+
+# Sets JIT to the options for a command.
+jit_options() { # command
+  local cores huge_pages=/sys/kernel/mm/transparent_hugepage/enabled
+  JIT=()
+  case "$1" in server | manager | dev | bench | overload | lab) ;; *) return 0 ;; esac
+  if [ "$1" = server ] && [ -r "$huge_pages" ] && [[ $(<"$huge_pages") == *'[madvise]'* ]]; then
+    JIT+=(-XX:+UseTransparentHugePages)
+  fi
+  # With more cores, the compilers' threads do not take the CPU from the requests.
+  cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN 2>/dev/null || echo 1)
+  [ "$cores" -le 4 ] || return 0
+  if [ "$1" = manager ]; then
+    JIT+=(-XX:TieredStopAtLevel=1)
+    return 0
+  fi
+  # Make each C2 compilation cheap, and final: little inlining, few loop passes, no speculation that could fail.
+  JIT+=(-XX:MaxInlineLevel=3 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500 -XX:LoopOptsCount=5 -XX:LoopUnrollLimit=0
+    -XX:PerMethodTrapLimit=0 -XX:PerBytecodeTrapLimit=0)
+  # Leave the interpreter and C1's profiling code early. Much of the write path runs only once per log entry.
+  JIT+=(-XX:Tier0InvokeNotifyFreqLog=6 -XX:Tier3InvocationThreshold=60 -XX:Tier3InvokeNotifyFreqLog=8
+    -XX:Tier4InvocationThreshold=400 -XX:Tier4MinInvocationThreshold=100 -XX:Tier4CompileThreshold=2000)
+}
