@@ -55,7 +55,7 @@ public final class ImportCommand extends ClientCommand {
     @Option(
             names = "--parallel",
             paramLabel = "N",
-            defaultValue = "256",
+            defaultValue = "1024",
             description = "Puts in flight, 1 to " + MOST_PARALLEL + ". Default: ${DEFAULT-VALUE}.")
     private int parallel = 256;
 
