@@ -28,11 +28,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The public methods may be called on any thread; all state is confined to one event loop.
  */
 public final class Replicator implements AutoCloseable {
-    /** The catch-up period grows with the number of groups, so that its fsyncs stay a small share of all. */
-    private static final long CATCH_UP_MILLIS_PER_GROUP = 5;
+    /** So often groups with unsent entries look for slow followers. */
+    private static final long CHECK_MILLIS = 20;
 
-    private static final long CATCH_UP_MILLIS_MIN = 20;
-    private static final long CATCH_UP_MILLIS_MAX = 100;
+    /** Every so many checks all followers get the entries and the commit index that they lack. */
+    private static final int CHECKS_PER_CATCH_UP = 5;
+
+    /** A follower is slow if it has not acknowledged an entry after this time per group, or until the next catch-up. */
+    private static final long SLOW_MILLIS_PER_GROUP = 5;
 
     /** A follower or a connection that makes no progress for so long is given up. Also the wait before reconnecting. */
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -66,6 +69,7 @@ public final class Replicator implements AutoCloseable {
     private volatile @Nullable Network network;
     private long lastSequence;
     private boolean catchUpScheduled;
+    private int checks;
 
     /** @param electionTimeoutMillis the shortest election timeout; a follower gets a request within half of it */
     public Replicator(long electionTimeoutMillis) {
@@ -203,17 +207,19 @@ public final class Replicator implements AutoCloseable {
         Network running = network;
         if (running != null && !catchUpScheduled) {
             catchUpScheduled = true;
-            long millis = Math.max(
-                    CATCH_UP_MILLIS_MIN, Math.min(CATCH_UP_MILLIS_MAX, CATCH_UP_MILLIS_PER_GROUP * groups.size()));
-            var unused = running.loop().schedule(() -> catchUp(millis), millis, TimeUnit.MILLISECONDS);
+            var unused = running.loop().schedule(this::catchUp, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void catchUp(long periodMillis) {
+    private void catchUp() {
         catchUpScheduled = false;
+        checks = (checks + 1) % CHECKS_PER_CATCH_UP;
+        long slowMillis = Math.max(
+                CHECK_MILLIS, Math.min(CHECKS_PER_CATCH_UP * CHECK_MILLIS, SLOW_MILLIS_PER_GROUP * groups.size()));
         long now = System.nanoTime();
         for (StreamedGroup group : groups.values()) {
-            if (group.catchUp(TimeUnit.MILLISECONDS.toNanos(periodMillis), now)) {
+            boolean slow = group.demoteSlowFollowers(TimeUnit.MILLISECONDS.toNanos(slowMillis), now);
+            if ((checks != 0 && !slow) || group.catchUp(TimeUnit.MILLISECONDS.toNanos(CHECK_MILLIS), now)) {
                 scheduleCatchUp();
             }
         }

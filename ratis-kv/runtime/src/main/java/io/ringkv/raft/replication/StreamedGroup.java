@@ -99,19 +99,18 @@ final class StreamedGroup {
     /**
      * Sends all entries and the commit index to all followers.
      *
-     * @param periodNanos the time between two calls
+     * @param quietNanos a follower that got a request within this time gets no heartbeat
      * @return whether another call is needed
      */
-    boolean catchUp(long periodNanos, long now) {
+    boolean catchUp(long quietNanos, long now) {
         long end = logEnd();
         announcedCommit = division.getRaftLog().getLastCommittedIndex();
-        reorder(periodNanos, now);
         boolean behind = false;
         for (StreamedFollower follower : followers) {
             behind |= replicator.attempt(follower, () -> {
                         follower.sendEntries(end, now);
                         if (follower.awaitsCommit()) {
-                            follower.sendHeartbeat(periodNanos / 2, now);
+                            follower.sendHeartbeat(quietNanos, now);
                         }
                     })
                     && follower.isBehind(end);
@@ -119,16 +118,19 @@ final class StreamedGroup {
         return behind;
     }
 
-    private void reorder(long periodNanos, long now) {
+    /** Moves followers that have not acknowledged an entry in this time to the end. Returns whether there are any. */
+    boolean demoteSlowFollowers(long slowNanos, long now) {
         if (demoted && now - demotedNanos > DEMOTION_NANOS) {
             demoted = false;
             followers.sort(usualOrder);
         }
-        Predicate<StreamedFollower> slow = follower -> follower.ackWaitNanos(now) > periodNanos;
-        if (followers.stream().anyMatch(slow)) {
+        Predicate<StreamedFollower> slow = follower -> follower.ackWaitNanos(now) > slowNanos;
+        boolean anySlow = followers.stream().anyMatch(slow);
+        if (anySlow) {
             demoted = true;
             demotedNanos = now;
             followers.sort(Comparator.comparing(slow::test));
         }
+        return anySlow;
     }
 }
