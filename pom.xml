@@ -50,7 +50,7 @@
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
     <!-- JVMs that run a module's integration tests in parallel (at most 9); the tests mostly wait for elections. -->
-    <test.integration.processes>5</test.integration.processes>
+    <test.integration.processes>4</test.integration.processes>
     <!-- The JUnit option stops a hanging test with a stack trace long before the fork is killed without one. -->
     <test.defaultTimeout>5 m</test.defaultTimeout>
 
