@@ -19,8 +19,7 @@ public record LingerPolicy(int expectedOperations, long untilNanos) {
 
     /**
      * An entry with this many operations does not wait for more: its fixed cost is small next to theirs, and further
-     * operations can queue up while it is replicated. An entry costs about as much as fifty operations
-     * (docs/performance.md).
+     * operations can queue up while it is replicated. An entry costs about as much as fifty operations.
      */
     static final int LARGE_ENOUGH = 128;
 
