@@ -38,6 +38,7 @@ public final class FakeShard implements ShardReader {
     private int gets;
     private boolean closed;
     private volatile boolean onHeap;
+    private volatile @Nullable Error storeError;
     private volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
     private final AtomicInteger hanging = new AtomicInteger();
 
@@ -195,7 +196,16 @@ public final class FakeShard implements ShardReader {
         return hanging.get();
     }
 
+    /** From now on every access to the store throws this. */
+    public void breakStore(Error error) {
+        storeError = error;
+    }
+
     private void enterStore() {
+        Error error = storeError;
+        if (error != null) {
+            throw error;
+        }
         hanging.incrementAndGet();
         disk.join();
         hanging.decrementAndGet();

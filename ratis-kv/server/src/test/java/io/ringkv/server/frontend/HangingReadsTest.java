@@ -77,6 +77,16 @@ class HangingReadsTest {
     }
 
     @Test
+    void answersAReadThatEndsWithAnErrorAndReleasesItsMemory() {
+        hanging.breakStore(new StackOverflowError("thrown by the test"));
+
+        stream.send(get(1, 1));
+
+        assertThat(stream.awaitReply().getCode()).isEqualTo(ErrorCode.INTERNAL.number());
+        assertThat(frontend.requestBytes()).isZero();
+    }
+
+    @Test
     void answersFromTheHeapWithoutTheStore() {
         hanging.keepOnHeap();
 

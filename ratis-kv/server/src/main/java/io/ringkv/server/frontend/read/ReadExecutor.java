@@ -219,9 +219,9 @@ public final class ReadExecutor {
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));
         } catch (EngineClosedException e) {
             return EncodedReply.of(notServing(read.replica()));
-        } catch (RuntimeException e) {
-            LOG.error(
-                    "event=read-failed op={} shard={}",
+        } catch (RuntimeException | Error e) {
+            // Errors too: an unanswered read would hold its frame in the request budget forever.
+            LOG.error("event=read-failed op={} shard={}",
                     exchange.type(),
                     read.replica().shard(),
                     e);
