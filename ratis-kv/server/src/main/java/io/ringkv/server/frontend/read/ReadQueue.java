@@ -111,9 +111,15 @@ final class ReadQueue {
         }
     }
 
-    /** Rejects abandoned reads, so that those queued for a hanging store do not use up the memory for requests. */
+    /**
+     * Rejects abandoned reads, so that those queued for a hanging store do not use up the memory for requests. Also
+     * tries again to start a thread that could not be started before.
+     */
     void sweep() {
         remove(Read::isAbandoned).forEach(Read::reject);
+        if (claimStart()) {
+            startThread();
+        }
     }
 
     private synchronized boolean add(Read read) {

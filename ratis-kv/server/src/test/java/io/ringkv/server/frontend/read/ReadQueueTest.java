@@ -272,6 +272,27 @@ class ReadQueueTest {
     }
 
     @Test
+    void aReadWhoseThreadDidNotStartDoesNotWaitForAHangingOne() {
+        int[] starts = {0};
+        queue = queueOn(task -> {
+            if (++starts[0] == 2) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            threads.add(task);
+        });
+        offer("s1", "a", "hanging", () -> {
+            offer("s2", "a", "healthy");
+            runThreads();
+            queue.sweep();
+            runThreads();
+        });
+
+        runThreads();
+
+        assertThat(events).containsExactly("healthy", "flush", "hanging", "flush");
+    }
+
+    @Test
     void rejectsReadsForWhichNoThreadStarts() {
         queue = queueOn(task -> {
             throw new RejectedExecutionException("stopped");
