@@ -153,8 +153,7 @@ final class ReplicaEngine implements ShardEngine {
                 SnapshotFile newest = snapshots.takeFinished();
                 ShardMeta meta = state.meta();
                 if (newest == null && meta != null && snapshots.tryBegin(layers, state.dataBytes())) {
-                    SnapshotContents contents = contents(meta);
-                    snapshots.begin(contents, layers, snapshotDirectory, this::drainInBackground);
+                    snapshots.begin(() -> contents(meta), layers, snapshotDirectory, this::drainInBackground);
                     publishLayers();
                 }
                 return newest;

@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import java.util.function.Supplier;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.storage.ReplicaDirectory;
@@ -67,16 +68,15 @@ final class SnapshotCycle {
      *
      * @param afterwards run on the background thread at the end
      */
-    void begin(SnapshotContents contents, LayeredStore layers, Path outbox, Runnable afterwards) {
-        StoreHandle base = layers.layers().store();
-        if (!base.acquire()) {
-            throw new IllegalStateException("The store in use was retired.");
+    void begin(Supplier<SnapshotContents> contents, LayeredStore layers, Path outbox, Runnable afterwards) {
+        SnapshotTask begun;
+        try {
+            begun = newTask(contents.get(), layers, outbox);
+        } catch (RuntimeException | Error e) {
+            // Only this replica fails. The others need the permit for their snapshots.
+            services.permit().release();
+            throw e;
         }
-        boolean isFragmented = base.isFragmented(contents.keys(), contents.dataBytes());
-        StoreRebuild rebuild = isFragmented && services.permit().allowsRebuild(contents.dataBytes())
-                ? new StoreRebuild(identity, services, directory.newStoreFile())
-                : null;
-        SnapshotTask begun = new SnapshotTask(contents, layers.freeze(), outbox, rebuild, services.permit()::release);
         hasWaited = false;
         task = begun;
         try {
@@ -88,6 +88,19 @@ final class SnapshotCycle {
             // The process is shutting down, or there is currently no memory for a thread.
             begun.cancel();
         }
+    }
+
+    private SnapshotTask newTask(SnapshotContents contents, LayeredStore layers, Path outbox) {
+        StoreHandle base = layers.layers().store();
+        boolean isFragmented = base.isFragmented(contents.keys(), contents.dataBytes());
+        StoreRebuild rebuild = isFragmented && services.permit().allowsRebuild(contents.dataBytes())
+                ? new StoreRebuild(identity, services, directory.newStoreFile())
+                : null;
+        SnapshotTask created = new SnapshotTask(contents, layers.freeze(), outbox, rebuild, services.permit()::release);
+        if (!base.acquire()) {
+            throw new IllegalStateException("The store in use was retired.");
+        }
+        return created;
     }
 
     /**

@@ -34,6 +34,20 @@ class EngineStoreFaultsTest {
         }
     }
 
+    /** Guards against: no replica of the server takes a snapshot again, and all logs grow without end. */
+    @Test
+    void snapshotThatFailsToStartReturnsThePermit() throws Exception {
+        FaultyStores stores = new FaultyStores();
+        try (EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.NO_BUDGET, 1, 50)) {
+            fixture.applyUpTo(40);
+            stores.fault = FaultyStores.Fault.OUT_OF_MEMORY;
+
+            assertThatThrownBy(() -> fixture.engine.pollSnapshot(fixture.outbox))
+                    .isInstanceOf(EngineFailedException.class);
+            assertThat(fixture.permit.tryTake(0)).isTrue();
+        }
+    }
+
     @Test
     void storeThatCannotGrowStopsTheReplica() throws Exception {
         FaultyStores stores = new FaultyStores();

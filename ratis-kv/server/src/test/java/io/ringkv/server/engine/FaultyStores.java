@@ -18,7 +18,8 @@ final class FaultyStores implements StoreProvider {
         HIDE_A_RECORD,
         FLIP_A_BIT,
         DISK_FULL,
-        FAIL_READS
+        FAIL_READS,
+        OUT_OF_MEMORY
     }
 
     volatile Fault fault = Fault.NONE;
@@ -92,6 +93,9 @@ final class FaultyStores implements StoreProvider {
 
         @Override
         public long fileBytes() {
+            if (fault == Fault.OUT_OF_MEMORY) {
+                throw new OutOfMemoryError("Java heap space");
+            }
             return store.fileBytes();
         }
 
