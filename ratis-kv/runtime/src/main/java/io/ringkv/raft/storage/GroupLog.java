@@ -132,14 +132,32 @@ public final class GroupLog {
      * Removes it if it ends before a snapshot, as after a crash at the end of receiving one. Ratis would keep the newest file, and take
      * no entry that does not follow it (Ratis: {@code SegmentedRaftLogCache.LogSegmentList#purge}). The group must not be open.
      *
+     * <p>Also completes a purge of which only some deletions reached the disk. Ratis does not fsync them, and refuses a
+     * log with a gap even if the snapshot covers it (Ratis: {@code SegmentedRaftLogCache#validateAdding}).
+     *
      * @param last its last entry; null when it is empty
      */
     public void removeBefore(long snapshotIndex, @Nullable LogPosition last) throws IOException {
-        if (last != null && last.index() < snapshotIndex) {
-            for (GroupDirectory.Segment segment : group.segments()) {
+        List<GroupDirectory.Segment> segments = group.segments();
+        int obsolete = last != null && last.index() < snapshotIndex
+                ? segments.size()
+                : countBeforeCoveredGap(segments, snapshotIndex);
+        if (obsolete > 0) {
+            for (GroupDirectory.Segment segment : segments.subList(0, obsolete)) {
                 Files.delete(segment.file());
             }
             group.force();
         }
+    }
+
+    /** The number of segments before the last gap whose entries are all in the snapshot; 0 if there is no such gap. */
+    private static int countBeforeCoveredGap(List<GroupDirectory.Segment> segments, long snapshotIndex) {
+        for (int i = segments.size() - 1; i > 0; i--) {
+            long start = segments.get(i).start();
+            if (start <= snapshotIndex + 1 && segments.get(i - 1).end() + 1 < start) {
+                return i;
+            }
+        }
+        return 0;
     }
 }

@@ -2,6 +2,10 @@ package io.ringkv.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.ringkv.raft.LogPosition;
+import java.nio.file.Files;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.RaftMember;
 import java.nio.file.Path;
@@ -18,6 +22,22 @@ import org.junit.jupiter.api.io.TempDir;
 class GroupDirectoryTest {
     @TempDir
     private Path storage;
+
+    /** Guards against: a power failure during a purge costs a replica that has all it needs. */
+    @ParameterizedTest
+    @CsvSource({"-1, 4", "18, 4", "19, 3", "38, 3", "39, 1", "45, 1"})
+    void removesTheSegmentsBeforeAGapOnlyIfTheSnapshotCoversIt(long snapshotIndex, int left) throws Exception {
+        GroupDirectory directory = GroupDirectory.of(storage, new GroupId(new UUID(1, 1)));
+        directory.makeFirst(List.of(new RaftMember(1, "localhost:1")));
+        for (String name : List.of("log_0-9", "log_20-24", "log_25-29", "log_inprogress_40")) {
+            Files.createFile(directory.path().resolve("current").resolve(name));
+        }
+        List<GroupDirectory.Segment> before = directory.segments();
+
+        directory.log().removeBefore(snapshotIndex, new LogPosition(1, 45));
+
+        assertThat(directory.segments()).isEqualTo(before.subList(4 - left, 4));
+    }
 
     @Test
     void areMadeAtTheSameTimeWithoutDisturbingEachOther() throws Exception {
