@@ -2,12 +2,10 @@ package io.ringkv.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.ringkv.raft.LogPosition;
-import java.nio.file.Files;
 import io.ringkv.common.id.GroupId;
+import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftMember;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +16,8 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class GroupDirectoryTest {
     @TempDir

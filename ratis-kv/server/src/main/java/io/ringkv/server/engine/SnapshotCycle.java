@@ -1,6 +1,5 @@
 package io.ringkv.server.engine;
 
-import java.util.function.Supplier;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.storage.ReplicaDirectory;
@@ -8,6 +7,7 @@ import io.ringkv.server.storage.snapshot.SnapshotContents;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -221,7 +221,8 @@ public final class ReadExecutor {
             return EncodedReply.of(notServing(read.replica()));
         } catch (RuntimeException | Error e) {
             // Errors too: an unanswered read would hold its frame in the request budget forever.
-            LOG.error("event=read-failed op={} shard={}",
+            LOG.error(
+                    "event=read-failed op={} shard={}",
                     exchange.type(),
                     read.replica().shard(),
                     e);
