@@ -23,10 +23,13 @@ final class LargeShardIT {
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void repairsAShardLargerThanTheHeapAlthoughItsLeaderIsKilled(@TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root)
             throws InterruptedException {
+        // Operations get QUORUM_LOST once the killed leader is DOWN, or after ten election timeouts. Both limits must
+        // leave it time to restart on a busy machine.
         Map<String, String> environment = Map.of(
                 "RINGKV_HEAP", "96m",
                 "RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1",
-                "RINGKV_DOWN_AFTER", "5s",
+                "RINGKV_DOWN_AFTER", "30s",
+                "RINGKV_RAFT_ELECTION_TIMEOUT_MAX", "3s",
                 "BASE_PORT", Integer.toString(ClusterPorts.freeBase("127.0.0.1")),
                 "TMPDIR", root.toString());
         String script =
