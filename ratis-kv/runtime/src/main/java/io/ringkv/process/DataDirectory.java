@@ -1,5 +1,6 @@
 package io.ringkv.process;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.DirectoryLock;
@@ -39,11 +40,17 @@ public final class DataDirectory<I> implements AutoCloseable {
     private final DirectoryLock lock;
     private volatile I identity;
 
-    private DataDirectory(Path path, IdentityFormat<I> format, DirectoryLock lock, I identity) {
+    /** The format of the identity file, which is the highest feature level that the directory may hold. */
+    private volatile int level;
+
+    private record Stored<I>(I identity, int level) {}
+
+    private DataDirectory(Path path, IdentityFormat<I> format, DirectoryLock lock, Stored<I> stored) {
         this.path = path;
         this.format = format;
         this.lock = lock;
-        this.identity = identity;
+        this.identity = stored.identity();
+        this.level = stored.level();
     }
 
     /**
@@ -91,24 +98,26 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    private static <I> I readOrCreate(Path path, IdentityFormat<I> format, Supplier<I> fresh) throws IOException {
+    private static <I> Stored<I> readOrCreate(Path path, IdentityFormat<I> format, Supplier<I> fresh)
+            throws IOException {
         Path file = path.resolve(IDENTITY);
         if (Files.exists(file)) {
             return read(path, file, format);
         }
         I minted = fresh.get();
-        write(file, format, minted);
-        return minted;
+        write(file, format, FeatureLevel.LOWEST, minted);
+        return new Stored<>(minted, FeatureLevel.LOWEST);
     }
 
-    private static <I> I read(Path path, Path file, IdentityFormat<I> format) throws IOException {
+    private static <I> Stored<I> read(Path path, Path file, IdentityFormat<I> format) throws IOException {
         // Invalid UTF-8 is not an error here; the checksum detects it.
         String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
         if (!IdentityText.isOf(format.kind(), text)) {
             throw foreign(path, format, "Its file \"" + IDENTITY + "\" was not written by a " + format.kind());
         }
         try {
-            return format.read(IdentityText.read(text));
+            IdentityLines lines = IdentityText.read(text);
+            return new Stored<>(format.read(lines), IdentityText.formatOf(lines));
         } catch (IllegalArgumentException e) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                     .sentence("The identity of the " + format.kind() + " in " + path + " cannot be read")
@@ -120,8 +129,8 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    private static <I> void write(Path file, IdentityFormat<I> format, I identity) throws IOException {
-        String text = IdentityText.write(format.kind(), format.write(identity));
+    private static <I> void write(Path file, IdentityFormat<I> format, int level, I identity) throws IOException {
+        String text = IdentityText.write(format.kind(), level, format.write(identity));
         DurableFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -176,16 +185,36 @@ public final class DataDirectory<I> implements AutoCloseable {
      *
      * @throws RingKvException {@code DATA_DIRECTORY_UNREADABLE} if it cannot be written
      */
-    public void store(I newer) {
+    public synchronized void store(I newer) {
         if (newer.equals(identity)) {
             return;
         }
+        replace(level, newer);
+    }
+
+    /**
+     * Records durably that the directory may hold data of this feature level, so that older releases refuse to start.
+     * Cheap if that is already recorded. May be called from any thread.
+     *
+     * @throws RingKvException {@code DATA_DIRECTORY_UNREADABLE} if it cannot be written
+     */
+    public void requireLevel(int required) {
+        // A level that this release does not know is never applied, and recording it would lock this release out.
+        if (required > level && required <= FeatureLevel.HIGHEST) {
+            synchronized (this) {
+                replace(Math.max(level, required), identity);
+            }
+        }
+    }
+
+    private void replace(int newLevel, I newer) {
         try {
-            write(path.resolve(IDENTITY), format, newer);
+            write(path.resolve(IDENTITY), format, newLevel, newer);
         } catch (IOException e) {
             throw unreadable(path, e);
         }
         identity = newer;
+        level = newLevel;
     }
 
     /** Releases the lock on the directory. */

@@ -1,5 +1,6 @@
 package io.ringkv.process;
 
+import io.ringkv.common.FeatureLevel;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -7,22 +8,22 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes the identity file, format 1: human-readable {@code key: value} lines, followed by a checksum over
- * all preceding lines.
+ * Encodes and decodes the identity file: human-readable {@code key: value} lines, followed by a checksum over
+ * all preceding lines. Its format is the highest feature level that the data directory may hold, so that a release
+ * that does not support that level refuses to start.
  */
 final class IdentityText {
 
-    private static final int FORMAT = 1;
     private static final String KIND = "kind";
     private static final String FORMAT_KEY = "format";
     private static final String CHECKSUM = "checksum";
 
     private IdentityText() {}
 
-    static String write(String kind, IdentityLines lines) {
+    static String write(String kind, int format, IdentityLines lines) {
         StringBuilder text = new StringBuilder(heading(kind));
         line(text, KIND, kind);
-        line(text, FORMAT_KEY, Integer.toString(FORMAT));
+        line(text, FORMAT_KEY, Integer.toString(format));
         lines.values().forEach((key, value) -> line(text, key, value));
         line(text, CHECKSUM, checksum(text.toString()));
         return text.toString();
@@ -44,16 +45,31 @@ final class IdentityText {
 
     /** @throws IllegalArgumentException saying what is wrong with the text */
     static IdentityLines read(String text) {
+        IdentityLines lines = intactLines(text);
+        int format = formatOf(lines);
+        if (format < FeatureLevel.LOWEST || format > FeatureLevel.HIGHEST) {
+            throw new IllegalArgumentException(
+                    "the format is " + format + " (known: up to " + FeatureLevel.HIGHEST + ")");
+        }
+        return lines;
+    }
+
+    static int formatOf(IdentityLines lines) {
+        return Integer.parseInt(lines.required(FORMAT_KEY));
+    }
+
+    /**
+     * The lines of a text of any format.
+     *
+     * @throws IllegalArgumentException if it is damaged
+     */
+    static IdentityLines intactLines(String text) {
         IdentityLines lines = new IdentityLines(values(text));
         int checksumAt = text.lastIndexOf("\n" + CHECKSUM + ": ") + 1;
         if (checksumAt == 0
                 || !text.endsWith("\n")
                 || !checksum(text.substring(0, checksumAt)).equals(lines.find(CHECKSUM))) {
             throw new IllegalArgumentException("the checksum is wrong, so the file was truncated, damaged or edited");
-        }
-        String format = lines.required(FORMAT_KEY);
-        if (!Integer.toString(FORMAT).equals(format)) {
-            throw new IllegalArgumentException("the format is " + format + " (known: " + FORMAT + ")");
         }
         return lines;
     }

@@ -1,5 +1,6 @@
 package io.ringkv.manager.bootstrap;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.wire.IdMessages;
@@ -59,6 +60,9 @@ public final class JoinPreparation {
                 request.getChange(),
                 request.getTermFloor());
         onPrepared.accept(request.getMembersList());
-        return PrepareMemberReply.newBuilder().setTerm(term).build();
+        return PrepareMemberReply.newBuilder()
+                .setTerm(term)
+                .setLevelHighest(FeatureLevel.HIGHEST)
+                .build();
     }
 }

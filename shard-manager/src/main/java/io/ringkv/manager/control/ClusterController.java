@@ -20,6 +20,7 @@ import io.ringkv.manager.control.reconcile.PlacementScheduler;
 import io.ringkv.manager.control.reconcile.PlacementStep;
 import io.ringkv.manager.control.reconcile.PlacementViews;
 import io.ringkv.manager.control.reconcile.ReplicaDeletionController;
+import io.ringkv.manager.control.upgrade.UpgradeController;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.liveness.LivenessDetector;
 import io.ringkv.manager.placement.OperationLimits;
@@ -75,6 +76,7 @@ public final class ClusterController {
     private final ConsistencyChecker consistencyChecker;
     private final FailedReplicas failedReplicas;
     private final PlacementScheduler scheduler;
+    private final UpgradeController upgrade;
     private ClusterState state;
 
     /** Indexes of the state that every heartbeat needs, rebuilt once per state change. */
@@ -109,6 +111,7 @@ public final class ClusterController {
         this.proposals = new InFlightProposals(term, proposer, thread, this::stateChanged);
         this.watch = new ServerStateController(heartbeats, settings.liveness(), state, proposals);
         this.detector = watch.detector();
+        this.upgrade = new UpgradeController(heartbeats, proposals);
         this.firstLeaders = new FirstLeaders(settings);
         this.catchUp = new CatchUpTracker(settings.liveness().suspectMillis());
         this.observer = new ShardObserver(heartbeats, detector::isHeard, this::isHealthy);
@@ -133,6 +136,10 @@ public final class ClusterController {
 
     public LivenessDetector detector() {
         return detector;
+    }
+
+    public UpgradeController upgrade() {
+        return upgrade;
     }
 
     public CatchUpTracker catchUp() {
@@ -261,6 +268,7 @@ public final class ClusterController {
         firstLeaders
                 .toHandOver(server, shards, heartbeats, detector::isHeard, nowMillis)
                 .forEach(shard -> instructions.add(Instructions.handOver(shard)));
+        instructions.addAll(upgrade.instructionsFor(server, shards, state, settings.instructionsMax()));
         instructions.addAll(Instructions.recoveries(server, shards, state, heartbeats));
         instructions.addAll(operationController.instructionsFor(server));
         instructions.addAll(deletionController.instructionsFor(server, settings.instructionsMax()));
@@ -289,6 +297,7 @@ public final class ClusterController {
                 .filter(shard -> Instructions.isBeingRecovered(shard, heartbeats))
                 .map(this::noticeOfRecovery)
                 .forEach(notices::add);
+        notices.addAll(upgrade.notices(state));
         notices.addAll(watch.notices());
         notices.addAll(scheduler.notices());
         notices.addAll(consistencyChecker.notices());
@@ -317,6 +326,7 @@ public final class ClusterController {
         watch.decide(nowMillis);
         decidePlacement();
         decideSettled();
+        upgrade.decide(state);
         deletionController.tick();
         operationController.tick(nowMillis);
         scheduler.tick(nowMillis);
@@ -365,7 +375,7 @@ public final class ClusterController {
             placementWaitsFor = step.waitsFor();
             LOG.info("event=first-placement waits=\"{}\"", placementWaitsFor);
         }
-        if (step.command() != null) {
+        if (step.command() != null && !upgrade.raiseBeforePlacement(state, nowMillis)) {
             proposals.propose("place", step.command());
         }
     }

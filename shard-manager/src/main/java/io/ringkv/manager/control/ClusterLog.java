@@ -4,6 +4,7 @@ import io.ringkv.common.id.ManagerId;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.rpc.DigestAt;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -12,6 +13,11 @@ public interface ClusterLog {
 
     /** The state after the last entry applied here. */
     ClusterState state();
+
+    /** The digest of the state after the last entry applied here; empty if there is none. May encode the state. */
+    default DigestAt digest() {
+        return DigestAt.getDefaultInstance();
+    }
 
     /** Who leads, as far as this member knows. */
     Leadership leadership();

@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -8,15 +9,19 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.admin.StatusReport;
+import io.ringkv.manager.control.upgrade.ManagerReports;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.CreateCluster;
 import io.ringkv.process.Threads;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.Answer;
+import io.ringkv.rpc.AttendReply;
+import io.ringkv.rpc.AttendRequest;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
@@ -25,6 +30,7 @@ import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
+import io.ringkv.rpc.support.FailureStatus;
 import java.time.InstantSource;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -135,6 +141,43 @@ public final class ManagerControl {
                 .build()));
     }
 
+    /**
+     * Records the feature level and the digest in another manager's heartbeat.
+     *
+     * @param admitted answers the heartbeat, unless the manager does not support the cluster's level
+     */
+    public CompletionStage<AttendReply> attend(AttendRequest request, Supplier<CompletionStage<AttendReply>> admitted) {
+        return call(() -> {
+            ClusterState state = log.state();
+            int levelHighest = FeatureLevel.fromField(request.getLevelHighest());
+            long id = request.getManager().getManagerId();
+            if (controller != null && id != 0 && state.managers().manager(new ManagerId(id)) != null) {
+                ManagerReports reports = controller.upgrade().managers();
+                reports.supports(new ManagerId(id), levelHighest);
+                reports.compare(new ManagerId(id), request.getStateDigest(), log.digest());
+            }
+            if (levelHighest >= state.level()) {
+                return admitted.get();
+            }
+            RingKvException refusal =
+                    Refusal.olderRelease("manager", levelHighest, state.level()).toException();
+            return CompletableFuture.completedFuture(AttendReply.newBuilder()
+                    .setRefusal(FailureStatus.toMessage(refusal))
+                    .build());
+        });
+    }
+
+    /** Adds to a status what the members and standbys in it have reported. */
+    public CompletionStage<ClusterStatus> withManagerReports(ClusterStatus status) {
+        return call(() -> {
+            ClusterStatus.Builder complete = status.toBuilder();
+            if (controller != null) {
+                complete.getManagersBuilderList().forEach(controller.upgrade().managers()::describe);
+            }
+            return CompletableFuture.completedFuture(complete.build());
+        });
+    }
+
     /** An operator changes the cluster; fails with NOT_MANAGER_LEADER if this manager does not lead. */
     public CompletionStage<ChangeReply> change(ChangeRequest request) {
         return call(() -> adminHandler.change(request, controller));
@@ -217,6 +260,7 @@ public final class ManagerControl {
         if (controller == null || controller.term() != leadership.term()) {
             LOG.info("event=leadership manager={} term={} ringEpoch={}", self, leadership.term(), state.ringEpoch());
             controller = new ClusterController(leadership.term(), settings, state, this::propose, thread, maps, groups);
+            controller.upgrade().managers().supports(self, FeatureLevel.HIGHEST);
         } else if (isNews) {
             controller.stateChanged(state);
         }

@@ -5,6 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.proto.ActivateLevelCommand;
 import io.ringkv.manager.proto.CountMaintenanceCommand;
 import io.ringkv.manager.proto.CreateClusterCommand;
 import io.ringkv.manager.proto.DrainServerCommand;
@@ -13,12 +14,14 @@ import io.ringkv.manager.proto.MaintainServerCommand;
 import io.ringkv.manager.proto.ManagerEntry;
 import io.ringkv.manager.proto.MarkServerCommand;
 import io.ringkv.manager.proto.PlaceShardsCommand;
+import io.ringkv.manager.proto.RaiseLevelCommand;
 import io.ringkv.manager.proto.RegisterServerCommand;
 import io.ringkv.manager.proto.RemoveServerCommand;
 import io.ringkv.manager.proto.SetReplicationFactorCommand;
 import io.ringkv.manager.proto.SettleLeadersCommand;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.command.ActivateLevel;
 import io.ringkv.manager.state.command.AdvanceManagerChange;
 import io.ringkv.manager.state.command.AdvanceOperation;
 import io.ringkv.manager.state.command.CancelOperation;
@@ -34,6 +37,7 @@ import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.OrderDeletion;
 import io.ringkv.manager.state.command.PauseOperations;
 import io.ringkv.manager.state.command.PlaceShards;
+import io.ringkv.manager.state.command.RaiseLevel;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.manager.state.command.RegisterStandby;
@@ -76,7 +80,7 @@ public final class EntryCodec {
                     command(entry));
             // Fields and enum values that this version does not know would be lost on the way back.
             if (!toMessage(logged).equals(entry)) {
-                throw new UnreadableLogException("a manager entry has fields that this version does not know");
+                throw UnreadableLogException.unknown("a manager entry has fields that this version does not know");
             }
             return logged;
         } catch (InvalidProtocolBufferException | IllegalArgumentException | RingKvException e) {
@@ -86,12 +90,19 @@ public final class EntryCodec {
 
     private static void checkKnown(ManagerEntry entry) {
         if (entry.getFormat() != FORMAT) {
-            throw new UnreadableLogException("manager log format " + entry.getFormat() + " (known: " + FORMAT + ")");
+            throw UnreadableLogException.unknown(
+                    "manager log format " + entry.getFormat() + " (known: " + FORMAT + ")");
         }
-        if (entry.getLevel() < 1 || entry.getLevel() > ClusterState.HIGHEST_LEVEL) {
-            throw new UnreadableLogException(
-                    "manager log level " + entry.getLevel() + " (known: 1 to " + ClusterState.HIGHEST_LEVEL + ")");
+        knownLevel(entry.getLevel());
+    }
+
+    /** Returns the level of an entry or snapshot if this version knows it. */
+    static int knownLevel(int level) {
+        if (level < 1 || level > ClusterState.HIGHEST_LEVEL) {
+            throw UnreadableLogException.unknown(
+                    "manager log level " + level + " (known: 1 to " + ClusterState.HIGHEST_LEVEL + ")");
         }
+        return level;
     }
 
     private static ClusterCommand command(ManagerEntry entry) {
@@ -113,6 +124,13 @@ public final class EntryCodec {
                 new SettleLeaders(entry.getSettleLeaders().getShardsList().stream()
                         .map(ShardId::new)
                         .toList());
+            case RAISE_LEVEL ->
+                new RaiseLevel(
+                        knownLevel(entry.getRaiseLevel().getLevel()),
+                        entry.getRaiseLevel().getManagersList().stream()
+                                .map(IdMessages::managerId)
+                                .toList());
+            case ACTIVATE_LEVEL -> new ActivateLevel(entry.getActivateLevel().getLevel());
             case DRAIN_SERVER ->
                 new DrainServer(
                         IdMessages.serverId(entry.getDrainServer().getServerId()),
@@ -147,7 +165,7 @@ public final class EntryCodec {
                 RosterMessages.fromMessage(entry);
             case RECOVER_SHARD -> RecoveryMessages.fromMessage(entry.getRecoverShard());
             case COMMAND_NOT_SET ->
-                throw new UnreadableLogException("a manager entry holds no command that this version knows");
+                throw UnreadableLogException.unknown("a manager entry holds no command that this version knows");
         };
     }
 
@@ -214,6 +232,18 @@ public final class EntryCodec {
             SettleLeadersCommand.Builder message = SettleLeadersCommand.newBuilder();
             command.shards().forEach(shard -> message.addShards(shard.value()));
             return entry.setSettleLeaders(message);
+        }
+
+        @Override
+        public ManagerEntry.Builder raiseLevel(RaiseLevel command) {
+            RaiseLevelCommand.Builder message = RaiseLevelCommand.newBuilder().setLevel(command.level());
+            command.managers().forEach(manager -> message.addManagers(manager.value()));
+            return entry.setRaiseLevel(message);
+        }
+
+        @Override
+        public ManagerEntry.Builder activateLevel(ActivateLevel command) {
+            return entry.setActivateLevel(ActivateLevelCommand.newBuilder().setLevel(command.level()));
         }
 
         @Override

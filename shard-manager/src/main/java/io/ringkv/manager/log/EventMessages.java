@@ -7,6 +7,8 @@ import io.ringkv.manager.proto.CleaningDoneEvent;
 import io.ringkv.manager.proto.CleaningOrderedEvent;
 import io.ringkv.manager.proto.ClusterCreatedEvent;
 import io.ringkv.manager.proto.LeadersSettledEvent;
+import io.ringkv.manager.proto.LevelActivatedEvent;
+import io.ringkv.manager.proto.LevelRaisedEvent;
 import io.ringkv.manager.proto.MaintenanceSetEvent;
 import io.ringkv.manager.proto.ManagerEvent;
 import io.ringkv.manager.proto.OperationChangedEvent;
@@ -26,6 +28,8 @@ import io.ringkv.manager.state.event.ClusterEvent;
 import io.ringkv.manager.state.event.DeletionDone;
 import io.ringkv.manager.state.event.DeletionOrdered;
 import io.ringkv.manager.state.event.LeadersSettled;
+import io.ringkv.manager.state.event.LevelActivated;
+import io.ringkv.manager.state.event.LevelRaised;
 import io.ringkv.manager.state.event.MaintenanceSet;
 import io.ringkv.manager.state.event.ManagersChanged;
 import io.ringkv.manager.state.event.OperationChanged;
@@ -84,6 +88,9 @@ final class EventMessages {
                 new LeadersSettled(message.getLeadersSettled().getShardsList().stream()
                         .map(ShardId::new)
                         .toList());
+            case LEVEL_RAISED -> new LevelRaised(message.getLevelRaised().getLevel());
+            case LEVEL_ACTIVATED ->
+                new LevelActivated(message.getLevelActivated().getLevel());
             case SERVER_DRAIN_SET ->
                 new ServerDrainSet(
                         IdMessages.serverId(message.getServerDrainSet().getServerId()),
@@ -121,7 +128,7 @@ final class EventMessages {
             case MANAGERS_CHANGED -> RosterMessages.fromMessage(message.getManagersChanged());
             case SHARD_RECOVERED -> RecoveryMessages.fromMessage(message.getShardRecovered());
             case EVENT_NOT_SET ->
-                throw new UnreadableLogException(
+                throw UnreadableLogException.unknown(
                         "event " + message.getNumber() + " is of a type that this version does not know");
         };
     }
@@ -182,6 +189,16 @@ final class EventMessages {
             LeadersSettledEvent.Builder settled = LeadersSettledEvent.newBuilder();
             event.shards().forEach(shard -> settled.addShards(shard.value()));
             return message.setLeadersSettled(settled);
+        }
+
+        @Override
+        public ManagerEvent.Builder levelRaised(LevelRaised event) {
+            return message.setLevelRaised(LevelRaisedEvent.newBuilder().setLevel(event.level()));
+        }
+
+        @Override
+        public ManagerEvent.Builder levelActivated(LevelActivated event) {
+            return message.setLevelActivated(LevelActivatedEvent.newBuilder().setLevel(event.level()));
         }
 
         @Override

@@ -1,5 +1,6 @@
 package io.ringkv.manager.log;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
@@ -13,6 +14,8 @@ import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -40,6 +43,8 @@ public final class SnapshotCodec {
     private static final byte[] MAGIC = {'R', 'K', 'V', 'M', 'G', 'R', 'S', 'N'};
     private static final int HEADER_BYTES = MAGIC.length + 2 * Integer.BYTES;
 
+    private static final int DIGEST_BYTES = 16;
+
     private SnapshotCodec() {}
 
     /** The bytes of a snapshot. */
@@ -64,16 +69,27 @@ public final class SnapshotCodec {
         try {
             ManagerSnapshot message = ManagerSnapshot.parseFrom(body);
             if (message.getFormat() != FORMAT) {
-                throw new UnreadableLogException(
+                throw UnreadableLogException.unknown(
                         "manager snapshot format " + message.getFormat() + " (known: " + FORMAT + ")");
             }
+            EntryCodec.knownLevel(message.getLevel());
             StateSnapshot snapshot = fromMessage(message);
             if (!toMessage(snapshot).equals(message)) {
-                throw new UnreadableLogException("a manager snapshot has fields that this version does not know");
+                throw UnreadableLogException.unknown("a manager snapshot has fields that this version does not know");
             }
             return snapshot;
         } catch (InvalidProtocolBufferException | IllegalArgumentException | RingKvException e) {
             throw new UnreadableLogException("a manager snapshot of " + bytes.length + " bytes is not valid", e);
+        }
+    }
+
+    /** The digest that managers compare: 16 bytes of the SHA-256 of the state's snapshot at term 0 and index 0. */
+    public static ByteString digest(ClusterState state) {
+        try {
+            byte[] hash = MessageDigest.getInstance("SHA-256").digest(encode(new StateSnapshot(0, 0, state)));
+            return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java runtime has SHA-256", e);
         }
     }
 
@@ -96,7 +112,7 @@ public final class SnapshotCodec {
                     + " (stored: " + Integer.toHexString(stored) + ")");
         }
         if (format != FORMAT) {
-            throw new UnreadableLogException("manager snapshot format " + format + " (known: " + FORMAT + ")");
+            throw UnreadableLogException.unknown("manager snapshot format " + format + " (known: " + FORMAT + ")");
         }
         return Arrays.copyOfRange(bytes, HEADER_BYTES, HEADER_BYTES + length);
     }

@@ -8,13 +8,31 @@ public final class UnreadableLogException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
 
+    private final boolean isUnknown;
+
     /** The message says what cannot be read, and what was expected. */
     public UnreadableLogException(String message) {
-        super(message);
+        this(message, false);
     }
 
     /** The message says what cannot be read; that of the cause is added. */
     public UnreadableLogException(String message, Throwable cause) {
         super(message + ": " + cause.getMessage(), cause);
+        this.isUnknown = false;
+    }
+
+    private UnreadableLogException(String message, boolean isUnknown) {
+        super(message);
+        this.isUnknown = isUnknown;
+    }
+
+    /** For data that is intact, but has a format, level, type or field that this version does not know. */
+    static UnreadableLogException unknown(String message) {
+        return new UnreadableLogException(message, true);
+    }
+
+    /** Whether the data is not damaged, but was written by a newer release. */
+    public boolean isUnknown() {
+        return isUnknown;
     }
 }

@@ -112,8 +112,9 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         }
     }
 
-    /** Starts sending heartbeats. */
-    void begin(List<HostPort> configured, HostPort address, MemberCalls calls, ScheduledExecutorService thread) {
+    /** Starts sending heartbeats, and returns their sender. */
+    ManagerHeartbeatSender begin(
+            List<HostPort> configured, HostPort address, MemberCalls calls, ScheduledExecutorService thread) {
         given = given(configured);
         ManagerHeartbeatSender sender = new ManagerHeartbeatSender(this::self, calls, given, address, this, thread);
         Threads.repeat(
@@ -127,6 +128,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
                     sender.tick();
                 },
                 ManagerHeartbeatSender.TICK_MILLIS);
+        return sender;
     }
 
     /** The content of the next heartbeat; null if none is to be sent. */
@@ -141,7 +143,8 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
                 record.get(),
                 identity.isMember(),
                 identity.preparedBy(),
-                raft.leadership().leader() == null ? null : control.leader());
+                raft.leadership().leader() == null ? null : control.leader(),
+                raft.digest());
     }
 
     @Override
@@ -156,6 +159,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     public void mapChanged(ShardMap map) {
         if (!raft.state().exists()) {
             maps.publish(map);
+            onWorker(() -> directory.requireLevel(map.activeLevel()));
         }
     }
 

@@ -21,6 +21,7 @@ import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.identity.ManagerIdentityFormat;
 import io.ringkv.manager.identity.Quarantine;
 import io.ringkv.manager.identity.RunMarker;
+import io.ringkv.manager.membership.ManagerHeartbeatSender;
 import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.manager.raft.ManagerRaft;
@@ -261,7 +262,7 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     private void attend(Membership membership, KnownAddresses addresses, ExecutorService worker, int clientPort) {
-        new ManagerHeartbeatListener(
+        ManagerHeartbeatSender sender = new ManagerHeartbeatListener(
                         directory,
                         raft,
                         control,
@@ -275,6 +276,10 @@ public final class ManagerProcess implements AutoCloseable {
                         gone,
                         failure)
                 .begin(config.join(), HostPort.parse(advertised(clientPort)), new MemberCalls(channels), controlThread);
+        if (directory.identity().cluster() == null) {
+            // The initial placement waits until every manager has reported its feature level.
+            var unused = created.thenRunAsync(sender::tick, controlThread);
+        }
     }
 
     private String advertised(int port) {
@@ -350,6 +355,11 @@ public final class ManagerProcess implements AutoCloseable {
                 created.complete(null);
             }
             control.logChanged();
+        }
+
+        @Override
+        public void requireLevel(int level) {
+            directory.requireLevel(level);
         }
 
         @Override

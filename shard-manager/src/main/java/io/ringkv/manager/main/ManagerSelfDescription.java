@@ -1,6 +1,7 @@
 package io.ringkv.manager.main;
 
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
@@ -96,6 +97,7 @@ final class ManagerSelfDescription {
         ProcessIdentity.Builder identity = ProcessIdentity.newBuilder()
                 .setManager(record())
                 .setVersion(BuildVersion.withCommit())
+                .setLevelHighest(FeatureLevel.HIGHEST)
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
                 .setDiskFreeBytes(space.freeBytes())
                 .setDiskTotalBytes(space.totalBytes());

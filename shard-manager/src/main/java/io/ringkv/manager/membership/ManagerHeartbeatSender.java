@@ -1,6 +1,7 @@
 package io.ringkv.manager.membership;
 
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -10,6 +11,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
+import io.ringkv.rpc.DigestAt;
 import io.ringkv.rpc.GetShardMapReply;
 import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.support.FailureStatus;
@@ -44,13 +46,15 @@ public final class ManagerHeartbeatSender {
      * @param isPrepared it has a log
      * @param preparedBy number of the last change for which it was prepared
      * @param leader whom it follows, as far as it knows
+     * @param digest of its replicated state
      */
     public record Self(
             @Nullable ClusterId cluster,
             io.ringkv.rpc.ManagerRecord record,
             boolean isPrepared,
             long preparedBy,
-            @Nullable ManagerRecord leader) {}
+            @Nullable ManagerRecord leader,
+            DigestAt digest) {}
 
     /** Receives the results of heartbeats. Called on the control thread; must not block. */
     public interface Listener {
@@ -145,6 +149,8 @@ public final class ManagerHeartbeatSender {
         AttendRequest.Builder request = AttendRequest.newBuilder()
                 .setManager(now.record())
                 .setVersion(BuildVersion.withCommit())
+                .setLevelHighest(FeatureLevel.HIGHEST)
+                .setStateDigest(now.digest())
                 .setPrepared(now.isPrepared())
                 .setPreparedBy(now.preparedBy())
                 .setRingEpochKnown(finder.ringEpoch());

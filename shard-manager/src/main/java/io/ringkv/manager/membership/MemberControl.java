@@ -1,5 +1,6 @@
 package io.ringkv.manager.membership;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
@@ -16,6 +17,7 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
@@ -147,7 +149,16 @@ public final class MemberControl {
                 .setChange(act.number())
                 .setTermFloor(act.termFloor());
         state.managers().members().forEach(member -> request.addMembers(member.clientAddress()));
-        return calls.prepare(HostPort.parse(manager.peerAddress()), request.build());
+        return calls.prepare(HostPort.parse(manager.peerAddress()), request.build())
+                .thenAccept(reply -> checkLevel(reply.getLevelHighest(), state));
+    }
+
+    /** Keeps a manager of an older release from becoming a member: it could not read the log. */
+    static void checkLevel(int reported, ClusterState state) {
+        int levelHighest = FeatureLevel.fromField(reported);
+        if (levelHighest < state.level()) {
+            throw Refusal.olderRelease("manager", levelHighest, state.level()).toException();
+        }
     }
 
     private CompletionStage<Applied> propose(ClusterCommand command, long decidedInTerm, long expectedRingEpoch) {

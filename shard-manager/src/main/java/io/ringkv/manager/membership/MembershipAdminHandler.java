@@ -141,6 +141,9 @@ final class MembershipAdminHandler {
         if (known != null && roster.member(known.id()) != null) {
             return unchanged().thenApply(reply -> naming(known, reply));
         }
+        if (candidate.answer() != null && candidate.answer().hasManager()) {
+            MemberControl.checkLevel(candidate.answer().getLevelHighest(), log.state());
+        }
         if (known == null) {
             return register(requireFree(candidate.answer()))
                     .thenComposeAsync(

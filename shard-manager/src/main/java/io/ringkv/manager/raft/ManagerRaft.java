@@ -27,6 +27,7 @@ import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.LostTail;
 import io.ringkv.raft.storage.LostTermAndVote;
+import io.ringkv.rpc.DigestAt;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -72,6 +73,9 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     public interface Listener {
         /** State or leadership is another one. */
         void changed();
+
+        /** Called before a state of this feature level is applied or its snapshot accepted. May block on the disk. */
+        default void requireLevel(int level) {}
 
         /** This member can no longer do its part; the process should end. */
         void failed(RingKvException reason);
@@ -261,6 +265,14 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     }
 
     @Override
+    public DigestAt digest() {
+        RaftDivision division = division();
+        return division != null && division.machine() instanceof ManagerStateMachine machine
+                ? machine.digest()
+                : DigestAt.getDefaultInstance();
+    }
+
+    @Override
     public Leadership leadership() {
         RaftDivision division = division();
         if (division == null) {
@@ -363,6 +375,11 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         public void stateIs(ClusterState newer) {
             state = newer;
             listener.changed();
+        }
+
+        @Override
+        public void requireLevel(int level) {
+            listener.requireLevel(level);
         }
 
         @Override

@@ -17,6 +17,7 @@ import io.ringkv.raft.LogStateMachine;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.rpc.DigestAt;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,6 +39,9 @@ final class ManagerStateMachine extends LogStateMachine {
         /** The state is another one. Under the lock of the machine: must neither wait nor call into it. */
         void stateIs(ClusterState state);
 
+        /** Called before a state of this feature level is applied or its snapshot accepted. May block on the disk. */
+        void requireLevel(int level);
+
         /** Leadership may be another's. */
         void leadershipChanged();
 
@@ -55,6 +59,7 @@ final class ManagerStateMachine extends LogStateMachine {
     private final GroupDirectory log;
     private final Path newSnapshot;
     private final Observer observer;
+    private final StateDigest digest = new StateDigest();
     private ClusterState state = ClusterState.EMPTY;
 
     /** Index of the last entry that was there when the log was opened. */
@@ -87,6 +92,7 @@ final class ManagerStateMachine extends LogStateMachine {
                 checkBeginning(snapshot.position().index());
                 snapshots().use(snapshot);
                 become(read.state());
+                advanceState(snapshot.position());
                 log.log().removeBefore(snapshot.position().index(), last);
                 return snapshot.position();
             } catch (UnreadableLogException e) {
@@ -125,6 +131,7 @@ final class ManagerStateMachine extends LogStateMachine {
         if (!applied.events().isEmpty()) {
             become(applied.state());
         }
+        advanceState(position);
         return applied;
     }
 
@@ -139,7 +146,12 @@ final class ManagerStateMachine extends LogStateMachine {
 
     @Override
     protected void advanceState(LogPosition position) {
-        // The position is kept by the base class, and by snapshots.
+        digest.advance(position.index(), state);
+    }
+
+    /** The digest of the state after the last applied entry; empty before the first. Any thread. */
+    DigestAt digest() {
+        return digest.get();
     }
 
     @Override
@@ -152,7 +164,7 @@ final class ManagerStateMachine extends LogStateMachine {
 
     @Override
     protected void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException {
-        read(snapshot);
+        observer.requireLevel(read(snapshot).state().level());
     }
 
     @Override
@@ -197,6 +209,7 @@ final class ManagerStateMachine extends LogStateMachine {
 
     private void load(SnapshotDirectory.Snapshot snapshot) throws IOException {
         become(read(snapshot).state());
+        advanceState(snapshot.position());
     }
 
     private static StateSnapshot read(SnapshotDirectory.Snapshot file) throws IOException {
@@ -210,6 +223,7 @@ final class ManagerStateMachine extends LogStateMachine {
     }
 
     private void become(ClusterState newer) {
+        observer.requireLevel(newer.level());
         state = newer;
         observer.stateIs(newer);
     }

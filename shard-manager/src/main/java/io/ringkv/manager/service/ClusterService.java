@@ -53,6 +53,7 @@ public final class ClusterService extends ClusterServiceBase {
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
         return control.status()
                 .thenCompose(members::complete)
+                .thenCompose(control::withManagerReports)
                 .thenCompose(own -> own.getComplete() || request.getLocal() ? known(own) : ask(own));
     }
 

@@ -41,7 +41,7 @@ public final class CoordinationService extends CoordinationGrpc.CoordinationImpl
 
     @Override
     public void attend(AttendRequest request, StreamObserver<AttendReply> reply) {
-        Unary.answer(members.attend(request), reply);
+        Unary.answer(control.attend(request, () -> members.attend(request)), reply);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.ringkv.manager.state;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The replicated state of the shard manager. Immutable; changed only by {@link ClusterMachine}.
  *
- * @param level meaning of the log entries from here on; a member that does not know it must stop
+ * @param level the cluster's feature level, which all servers and managers support; only {@code RaiseLevel} changes it
  * @param bootstrapRecord how the cluster was created, null before it exists
  * @param ringEpoch number of the published shard map; grows by one with each entry that changes what is published
  * @param shards all shards, empty before the initial placement
@@ -46,14 +47,11 @@ public record ClusterState(
         History history) {
 
     /** The highest level this version can apply. */
-    public static final int HIGHEST_LEVEL = 1;
+    public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
 
-    /** The highest level at which this version lets a new shard start. */
-    public static final int HIGHEST_SHARD_LEVEL = 1;
-
-    /** State of a log without entries. */
+    /** State of a log without entries. Its level is the lowest, so that replaying an old log does not raise it. */
     public static final ClusterState EMPTY = new ClusterState(
-            HIGHEST_LEVEL,
+            FeatureLevel.LOWEST,
             null,
             0,
             new TreeMap<>(),
@@ -112,7 +110,13 @@ public record ClusterState(
                 replicationFactor,
                 shards.values().stream().map(ManagedShard::record).toList(),
                 servers.values().stream().map(RegisteredServer::record).toList(),
-                managers.members());
+                managers.members(),
+                activeLevel());
+    }
+
+    /** The feature level that all shards have reached; the lowest before the initial placement. */
+    public int activeLevel() {
+        return shards.values().stream().mapToInt(ManagedShard::level).min().orElse(FeatureLevel.LOWEST);
     }
 
     /** State of a server as logged, or null if it is not registered. */
@@ -228,6 +232,19 @@ public record ClusterState(
                 .map(RegisteredServer::record)
                 .filter(record -> record.state() != ServerState.REMOVED)
                 .anyMatch(record -> record.label().equals(label) && !record.id().equals(except));
+    }
+
+    public ClusterState withLevel(int newLevel) {
+        return new ClusterState(
+                newLevel,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                servers,
+                replicationFactor,
+                operations,
+                managers,
+                history);
     }
 
     public ClusterState withBootstrapRecord(BootstrapRecord newBootstrapRecord) {

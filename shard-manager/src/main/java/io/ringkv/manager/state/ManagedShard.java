@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param record its published record; never has a leader hint, because leadership is observed and not logged
  * @param lineage ancestry of its data, kept through moves and splits; random, like a group id
- * @param level log level at which its present incarnation starts
+ * @param level feature level that it is known to have reached
  * @param settled its first leader is where it should be, or good enough: the manager stopped moving it
  * @param reservedEpoch highest replica epoch ever handed out for it, to whatever purpose; never falls
  * @param formerGroup the Raft group that its present incarnation was recovered from with loss, null if it was not
@@ -71,6 +71,11 @@ public record ManagedShard(
     /** The same shard with its first leader settled. */
     public ManagedShard withSettled() {
         return new ManagedShard(record, lineage, level, true, reservedEpoch, formerGroup);
+    }
+
+    /** The same shard after it has reached this feature level. */
+    public ManagedShard withLevel(int reached) {
+        return new ManagedShard(record, lineage, Math.max(level, reached), settled, reservedEpoch, formerGroup);
     }
 
     /** The same shard after this replica epoch was handed out. */

@@ -25,6 +25,19 @@ public record Refusal(ErrorCode code, String sentence, String advice) {
         return new Refusal(code, sentence, "");
     }
 
+    /**
+     * Refuses a process whose software does not support the cluster's feature level.
+     *
+     * @param kind {@code server} or {@code manager}
+     */
+    public static Refusal olderRelease(String kind, int levelHighest, int level) {
+        return new Refusal(
+                ErrorCode.SAFETY_REFUSED,
+                "The cluster is at feature level " + level + ", but the " + kind
+                        + " runs a release that supports only level " + levelHighest,
+                "Start the " + kind + " with the release that the cluster runs.");
+    }
+
     /** The refusal as a failure to be thrown or sent. */
     public RingKvException toException() {
         RingKvException.Builder builder = RingKvException.builder(code).sentence(sentence);

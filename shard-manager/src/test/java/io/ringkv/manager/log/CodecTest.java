@@ -90,7 +90,7 @@ class CodecTest {
         ManagerEntry entry = entry();
 
         assertUnreadable(entry.toBuilder().setFormat(2), "format 2 (known: 1)");
-        assertUnreadable(entry.toBuilder().setLevel(2), "level 2 (known: 1 to 1)");
+        assertUnreadable(entry.toBuilder().setLevel(3), "level 3 (known: 1 to 2)");
         assertUnreadable(entry.toBuilder().clearMarkServer(), "no command");
     }
 

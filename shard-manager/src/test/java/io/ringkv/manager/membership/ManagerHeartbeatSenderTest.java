@@ -16,6 +16,7 @@ import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.CreateCluster;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
+import io.ringkv.rpc.DigestAt;
 import io.ringkv.rpc.GetShardMapReply;
 import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.support.ChannelCache;
@@ -92,8 +93,8 @@ class ManagerHeartbeatSenderTest {
     private ManagerHeartbeatSender sender(List<HostPort> given) {
         io.ringkv.rpc.ManagerRecord record =
                 ShardMapMessages.toMessage(new ManagerRecord(new ManagerId(9), "m9", "self:1", "self:2", "self:3"));
-        ManagerHeartbeatSender.Self self =
-                new ManagerHeartbeatSender.Self(new ClusterId(new UUID(1, 1)), record, false, 0, null);
+        ManagerHeartbeatSender.Self self = new ManagerHeartbeatSender.Self(
+                new ClusterId(new UUID(1, 1)), record, false, 0, null, DigestAt.getDefaultInstance());
         return new ManagerHeartbeatSender(
                 () -> self, new FakeCalls(), given, HostPort.parse("self:1"), new Recorder(), Runnable::run);
     }

@@ -1,5 +1,6 @@
 package io.ringkv.common.shardmap;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
@@ -29,6 +30,7 @@ public final class ShardMap {
     private final ClusterId cluster;
     private final long ringEpoch;
     private final int replicationFactor;
+    private final int activeLevel;
     private final List<ShardRecord> shards;
     private final List<ServerRecord> servers;
     private final List<ManagerRecord> managers;
@@ -52,6 +54,20 @@ public final class ShardMap {
             Collection<ShardRecord> shards,
             Collection<ServerRecord> servers,
             Collection<ManagerRecord> managers) {
+        this(cluster, ringEpoch, replicationFactor, shards, servers, managers, FeatureLevel.LOWEST);
+    }
+
+    /** The same, with the feature level that all shards have reached. */
+    public ShardMap(
+            ClusterId cluster,
+            long ringEpoch,
+            int replicationFactor,
+            Collection<ShardRecord> shards,
+            Collection<ServerRecord> servers,
+            Collection<ManagerRecord> managers,
+            int activeLevel) {
+        RecordChecks.checkAtLeast("activeLevel", activeLevel, FeatureLevel.LOWEST);
+        this.activeLevel = activeLevel;
         this.cluster = Objects.requireNonNull(cluster, "cluster");
         RecordChecks.checkAtLeast("ringEpoch", ringEpoch, 0);
         RecordChecks.checkAtLeast("replicationFactor", replicationFactor, 0);
@@ -98,6 +114,11 @@ public final class ShardMap {
     /** How many replicas a shard should have; 0 if not yet decided. */
     public int replicationFactor() {
         return replicationFactor;
+    }
+
+    /** The feature level that all shards have reached, and whose features clients may therefore use. */
+    public int activeLevel() {
+        return activeLevel;
     }
 
     /** All shards, by the unsigned end of their ranges. */
@@ -250,7 +271,7 @@ public final class ShardMap {
     }
 
     private ShardMap withShards(List<ShardRecord> records) {
-        return new ShardMap(cluster, ringEpoch, replicationFactor, records, servers, managers);
+        return new ShardMap(cluster, ringEpoch, replicationFactor, records, servers, managers, activeLevel);
     }
 
     @Override
@@ -259,6 +280,7 @@ public final class ShardMap {
                 && cluster.equals(map.cluster)
                 && ringEpoch == map.ringEpoch
                 && replicationFactor == map.replicationFactor
+                && activeLevel == map.activeLevel
                 && shards.equals(map.shards)
                 && servers.equals(map.servers)
                 && managers.equals(map.managers);
@@ -266,12 +288,13 @@ public final class ShardMap {
 
     @Override
     public int hashCode() {
-        return Objects.hash(cluster, ringEpoch, replicationFactor, shards, servers, managers);
+        return Objects.hash(cluster, ringEpoch, replicationFactor, shards, servers, managers, activeLevel);
     }
 
     @Override
     public String toString() {
         return "ShardMap[cluster=" + cluster + ", ringEpoch=" + ringEpoch + ", replicationFactor=" + replicationFactor
-                + ", shards=" + shards + ", servers=" + servers + ", managers=" + managers + "]";
+                + ", shards=" + shards + ", servers=" + servers + ", managers=" + managers + ", activeLevel="
+                + activeLevel + "]";
     }
 }

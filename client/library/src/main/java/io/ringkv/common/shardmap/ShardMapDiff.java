@@ -1,5 +1,6 @@
 package io.ringkv.common.shardmap;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param removedServers servers that are gone
  * @param changedManagers records that are new or different, by id
  * @param removedManagers managers that are gone
+ * @param activeLevel active feature level of the later map
  */
 public record ShardMapDiff(
         ClusterId cluster,
@@ -37,7 +39,34 @@ public record ShardMapDiff(
         List<ServerRecord> changedServers,
         List<ServerId> removedServers,
         List<ManagerRecord> changedManagers,
-        List<ManagerId> removedManagers) {
+        List<ManagerId> removedManagers,
+        int activeLevel) {
+
+    /** A change to a map at feature level 1. */
+    public ShardMapDiff(
+            ClusterId cluster,
+            long fromRingEpoch,
+            long toRingEpoch,
+            int replicationFactor,
+            List<ShardRecord> changedShards,
+            List<ShardId> removedShards,
+            List<ServerRecord> changedServers,
+            List<ServerId> removedServers,
+            List<ManagerRecord> changedManagers,
+            List<ManagerId> removedManagers) {
+        this(
+                cluster,
+                fromRingEpoch,
+                toRingEpoch,
+                replicationFactor,
+                changedShards,
+                removedShards,
+                changedServers,
+                removedServers,
+                changedManagers,
+                removedManagers,
+                FeatureLevel.LOWEST);
+    }
 
     /** @throws IllegalArgumentException if an epoch is negative or would fall */
     public ShardMapDiff {
@@ -71,7 +100,8 @@ public record ShardMapDiff(
                 changed(newer.servers(), server -> older.server(server.id())),
                 removed(older.servers(), ServerRecord::id, newer::server),
                 changed(newer.managers(), manager -> older.manager(manager.id())),
-                removed(older.managers(), ManagerRecord::id, newer::manager));
+                removed(older.managers(), ManagerRecord::id, newer::manager),
+                newer.activeLevel());
     }
 
     private static <T> List<T> changed(List<T> newer, Function<T, @Nullable T> before) {
@@ -110,7 +140,8 @@ public record ShardMapDiff(
                 replicationFactor,
                 update(map.shards(), changedShards, removedShards, ShardRecord::id, ShardMapDiff::newerShard),
                 update(map.servers(), changedServers, removedServers, ServerRecord::id, (old, changed) -> changed),
-                update(map.managers(), changedManagers, removedManagers, ManagerRecord::id, (old, changed) -> changed));
+                update(map.managers(), changedManagers, removedManagers, ManagerRecord::id, (old, changed) -> changed),
+                activeLevel);
     }
 
     private static ShardRecord newerShard(ShardRecord known, ShardRecord changed) {

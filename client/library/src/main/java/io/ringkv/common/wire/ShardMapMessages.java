@@ -1,5 +1,6 @@
 package io.ringkv.common.wire;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
@@ -173,7 +174,8 @@ public final class ShardMapMessages {
         io.ringkv.rpc.ShardMap.Builder message = io.ringkv.rpc.ShardMap.newBuilder()
                 .setClusterId(IdMessages.toBytes(map.cluster()))
                 .setRingEpoch(map.ringEpoch())
-                .setReplicationFactor(map.replicationFactor());
+                .setReplicationFactor(map.replicationFactor())
+                .setActiveLevel(FeatureLevel.toField(map.activeLevel()));
         map.shards().forEach(shard -> message.addShards(toMessage(shard)));
         map.servers().forEach(server -> message.addServers(toMessage(server)));
         map.managers().forEach(manager -> message.addManagers(toMessage(manager)));
@@ -196,7 +198,8 @@ public final class ShardMapMessages {
                                 .toList(),
                         message.getManagersList().stream()
                                 .map(ShardMapMessages::fromMessage)
-                                .toList()));
+                                .toList(),
+                        FeatureLevel.fromField(message.getActiveLevel())));
     }
 
     /** The message of a change between two maps. */
@@ -205,7 +208,8 @@ public final class ShardMapMessages {
                 .setClusterId(IdMessages.toBytes(diff.cluster()))
                 .setFromRingEpoch(diff.fromRingEpoch())
                 .setToRingEpoch(diff.toRingEpoch())
-                .setReplicationFactor(diff.replicationFactor());
+                .setReplicationFactor(diff.replicationFactor())
+                .setActiveLevel(FeatureLevel.toField(diff.activeLevel()));
         diff.changedShards().forEach(shard -> message.addChangedShards(toMessage(shard)));
         diff.removedShards().stream().map(ShardId::value).forEach(message::addRemovedShards);
         diff.changedServers().forEach(server -> message.addChangedServers(toMessage(server)));
@@ -241,6 +245,7 @@ public final class ShardMapMessages {
                                 .toList(),
                         message.getRemovedManagersList().stream()
                                 .map(IdMessages::managerId)
-                                .toList()));
+                                .toList(),
+                        FeatureLevel.fromField(message.getActiveLevel())));
     }
 }

@@ -60,6 +60,13 @@ public final class LogEntry {
         return parseRest(in, bytes, level, headerLength);
     }
 
+    /** The level in an entry's header, without checking the entry; 0 if it has no header. */
+    public static int levelOf(byte[] bytes) {
+        return bytes.length < LogFormat.HEADER_BYTES
+                ? 0
+                : new ByteReader(bytes, LogFormat.LEVEL_OFFSET, Integer.BYTES).readInt();
+    }
+
     private static LogEntry parseRest(ByteReader in, byte[] bytes, int level, int headerLength)
             throws EntryFormatException {
         int shard = in.readInt();

@@ -1,5 +1,6 @@
 package io.ringkv.server.log;
 
+import io.ringkv.common.FeatureLevel;
 import java.util.zip.CRC32C;
 
 /** Constants of log format 1. See docs/formats.md. */
@@ -9,10 +10,10 @@ public final class LogFormat {
     public static final int FORMAT = 1;
 
     /** Highest level of semantics this release knows. Replicas stop at entries and states of a higher one. */
-    public static final int HIGHEST_LEVEL = 1;
+    public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
 
     /** Lowest level there is. */
-    public static final int LOWEST_LEVEL = 1;
+    public static final int LOWEST_LEVEL = FeatureLevel.LOWEST;
 
     /** Bytes of an entry before its first operation. */
     public static final int HEADER_BYTES = 64;
@@ -27,6 +28,8 @@ public final class LogFormat {
     static final int MAGIC = 0x524b4c45;
 
     static final int CRC_OFFSET = 12;
+
+    static final int LEVEL_OFFSET = 16;
 
     /** Operation flag: session, sequence and floor follow. */
     static final int FLAG_SESSION = 1;

@@ -241,6 +241,7 @@ public final class ServerProcess implements AutoCloseable {
                         clock,
                         wallClock,
                         config.bootIds(),
+                        directory::requireLevel,
                         (reason, cause) -> fail(
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause))),
                 meters));
@@ -287,6 +288,11 @@ public final class ServerProcess implements AutoCloseable {
                 clock,
                 disk));
         Threads.repeat(timer, disk::sample, DISK_CHECK_MILLIS);
+        // A server without replicas learns the feature level only from the shard map.
+        Threads.repeat(
+                timer,
+                () -> maps.current().ifPresent(map -> directory.requireLevel(map.activeLevel())),
+                DISK_CHECK_MILLIS);
         Threads.repeat(timer, service::tick, config.frontend().heartbeatMillis());
         Threads.repeat(timer, service::sweep, config.frontend().sweepMillis());
         return service;

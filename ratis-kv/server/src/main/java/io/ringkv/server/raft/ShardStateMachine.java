@@ -8,8 +8,11 @@ import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.SnapshotFile;
+import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.storage.snapshot.SnapshotVersion;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -30,6 +33,9 @@ public final class ShardStateMachine extends LogStateMachine {
 
         /** This replica has stopped leading. Called under a lock of the division: must not call into it. */
         void leadershipLost();
+
+        /** Called before an entry of this feature level is applied or such a snapshot accepted. May block on the disk. */
+        void requireLevel(int level);
 
         /** This replica has failed and serves no more. */
         void failed(String reason);
@@ -78,11 +84,17 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected LogPosition openState() {
+        // A received snapshot is adopted after a crash even if it had not been checked yet.
+        ShardMeta meta = engine().reader().meta();
+        if (meta != null) {
+            events.requireLevel(meta.level());
+        }
         return toLog(engine().applied());
     }
 
     @Override
     protected Object applyEntry(LogPosition position, byte[] entry) throws EngineFailedException {
+        events.requireLevel(LogEntry.levelOf(entry));
         EntryOutcome outcome = engine().apply(toShard(position), entry);
         if (outcome == null) {
             throw new EngineFailedException(
@@ -115,6 +127,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException {
+        events.requireLevel(SnapshotVersion.levelOf(snapshot.file()));
         opened.verify(snapshot);
     }
 
@@ -125,6 +138,7 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected void loadState(SnapshotDirectory.Snapshot snapshot) throws IOException, EngineFailedException {
+        events.requireLevel(SnapshotVersion.levelOf(snapshot.file()));
         engine().load(OpenedReplica.fileOf(snapshot));
     }
 

@@ -28,6 +28,7 @@ import io.ringkv.server.replica.instruction.NewReplicas;
 import io.ringkv.server.replica.instruction.PreCopySnapshot;
 import io.ringkv.server.replica.instruction.PrepareAction;
 import io.ringkv.server.replica.instruction.RecoverAction;
+import io.ringkv.server.replica.instruction.SetLevelAction;
 import io.ringkv.server.replica.instruction.TransferAction;
 import io.ringkv.server.replica.instruction.VoterChangeAction;
 import io.ringkv.server.replica.ledger.Ledger;
@@ -35,6 +36,7 @@ import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -129,27 +131,26 @@ public final class RatisReplicaHost implements ReplicaHost {
                 new NewReplicas(ledger, replicas, opener, config.memory(), config.clock(), this::execute);
         LocalLeaderLookup leaders = new LocalLeaderLookup(self, replicas, ledger);
         InstructionAction voterChange = new VoterChangeAction(leaders, failures, new PreCopySnapshot(config.clock()));
-        return Map.of(
-                Instruction.ActionCase.CREATE,
-                new CreateAction(self, paths, newReplicas),
+        Map<Instruction.ActionCase, InstructionAction> actions = new EnumMap<>(Instruction.ActionCase.class);
+        actions.put(Instruction.ActionCase.CREATE, new CreateAction(self, paths, newReplicas));
+        actions.put(
                 Instruction.ActionCase.TRANSFER_LEADER,
-                new TransferAction(self, replicas, leaders, failures, config.electionTimeoutMaxMillis()),
-                Instruction.ActionCase.FENCE,
-                new FenceAction(leaders, entries),
-                Instruction.ActionCase.PREPARE,
-                new PrepareAction(self, paths, newReplicas, steps),
-                Instruction.ActionCase.ADD_VOTER,
-                voterChange,
-                Instruction.ActionCase.REMOVE_VOTER,
-                voterChange,
-                Instruction.ActionCase.END_STAGING,
-                new EndStagingAction(leaders),
-                Instruction.ActionCase.GIVE_UP,
-                new DiscardReplicaAction(replicas, opener),
+                new TransferAction(self, replicas, leaders, failures, config.electionTimeoutMaxMillis()));
+        actions.put(Instruction.ActionCase.FENCE, new FenceAction(leaders, entries));
+        actions.put(Instruction.ActionCase.PREPARE, new PrepareAction(self, paths, newReplicas, steps));
+        actions.put(Instruction.ActionCase.ADD_VOTER, voterChange);
+        actions.put(Instruction.ActionCase.REMOVE_VOTER, voterChange);
+        actions.put(Instruction.ActionCase.END_STAGING, new EndStagingAction(leaders));
+        actions.put(Instruction.ActionCase.GIVE_UP, new DiscardReplicaAction(replicas, opener));
+        actions.put(
                 Instruction.ActionCase.RECOVER,
-                new RecoverAction(self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, steps),
+                new RecoverAction(
+                        self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, steps));
+        actions.put(
                 Instruction.ActionCase.CLEAN,
                 new DeleteReplicaAction(self, paths, ledger, replicas, opener, this::execute, steps));
+        actions.put(Instruction.ActionCase.SET_LEVEL, new SetLevelAction(leaders, entries));
+        return actions;
     }
 
     /**

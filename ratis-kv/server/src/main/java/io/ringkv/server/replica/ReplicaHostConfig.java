@@ -9,6 +9,7 @@ import io.ringkv.server.memory.MemoryBudget;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 
 /**
  * The configuration of a replica host.
@@ -29,6 +30,7 @@ import java.util.Objects;
  * @param clock for durations
  * @param wallClock supplies the timestamp in entry headers, which is for diagnostics only
  * @param bootIds supplies the host's boot id, to detect reboots
+ * @param requireLevel durably records a feature level before a replica uses it; cheap if it is already recorded
  * @param incidents notified of fatal errors
  */
 public record ReplicaHostConfig(
@@ -48,6 +50,7 @@ public record ReplicaHostConfig(
         NanoClock clock,
         InstantSource wallClock,
         BootIdSource bootIds,
+        IntConsumer requireLevel,
         Incidents incidents) {
     /** Listener for fatal errors. */
     @FunctionalInterface

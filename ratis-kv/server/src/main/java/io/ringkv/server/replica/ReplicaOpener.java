@@ -326,6 +326,7 @@ public final class ReplicaOpener {
             throw new LostReplicaException(
                     "the part of the log received so far refers to an earlier replica on this server");
         }
+        config.requireLevel().accept(entry.level());
         OpenedReplica opened = OpenedReplica.open(
                 new OpenedReplica.Place(
                         entry.shard(), entry.incarnation(), log, paths.store(entry.group()), entry.leastEnd()),
@@ -369,6 +370,11 @@ public final class ReplicaOpener {
         @Override
         public void leadershipLost() {
             replica.endLeading();
+        }
+
+        @Override
+        public void requireLevel(int level) {
+            config.requireLevel().accept(level);
         }
 
         @Override

@@ -113,6 +113,7 @@ final class ReplicaReports {
             report.setRangeEpoch(meta.rangeEpoch())
                     .setReplicaEpoch(meta.replicaEpoch())
                     .setFenceOperation(meta.currentOperation())
+                    .setLevel(meta.level())
                     .setRevision(meta.revision());
         }
     }

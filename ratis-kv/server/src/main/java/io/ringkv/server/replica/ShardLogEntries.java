@@ -10,6 +10,7 @@ import io.ringkv.server.proto.CreateShardOp;
 import io.ringkv.server.proto.ExpireOp;
 import io.ringkv.server.proto.FenceOp;
 import io.ringkv.server.proto.RestoreMarkOp;
+import io.ringkv.server.proto.SetLevelOp;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
 import java.time.InstantSource;
@@ -81,6 +82,14 @@ public final class ShardLogEntries {
                 header(meta, meta.shardTimeMillis()));
     }
 
+    /** Raises the shard's feature level. The header has the new level, so that it shows what a replica must support. */
+    public byte[] setLevel(ShardMeta meta, long shardTimeMillis, int level) {
+        return finish(
+                LogOperationType.SET_LEVEL,
+                SetLevelOp.newBuilder().setLevel(level).build().toByteArray(),
+                header(level, meta, shardTimeMillis));
+    }
+
     /** Expires sessions that have exceeded their idle limit at this shard time. */
     byte[] expire(ShardMeta meta, long shardTimeMillis, List<Long> sessions) {
         return finish(
@@ -90,8 +99,12 @@ public final class ShardLogEntries {
     }
 
     private EntryHeader header(ShardMeta meta, long shardTimeMillis) {
+        return header(meta.level(), meta, shardTimeMillis);
+    }
+
+    private EntryHeader header(int level, ShardMeta meta, long shardTimeMillis) {
         return new EntryHeader(
-                meta.level(),
+                level,
                 meta.shard().value(),
                 meta.incarnation(),
                 meta.rangeEpoch(),

@@ -123,6 +123,7 @@ public final class Hosts implements AutoCloseable {
                         NanoClock.system(),
                         InstantSource.system(),
                         () -> bootId,
+                        level -> {},
                         (reason, cause) -> incidents.add(reason)),
                 registry,
                 steps);

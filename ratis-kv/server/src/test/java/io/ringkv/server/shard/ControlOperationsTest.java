@@ -13,6 +13,7 @@ import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.CreateShardOp;
 import org.junit.jupiter.api.Test;
@@ -157,10 +158,11 @@ class ControlOperationsTest {
                         .applyOne()
                         .code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-        assertHalts(LogOperationType.SET_LEVEL, level(2).toByteArray());
+        assertHalts(
+                LogOperationType.SET_LEVEL, level(LogFormat.HIGHEST_LEVEL + 1).toByteArray());
         assertHalts(LogOperationType.SET_LEVEL, level(-1).toByteArray());
         CreateShardOp future = ShardFixture.createBody(TokenRange.fullCircle()).toBuilder()
-                .setLevel(2)
+                .setLevel(LogFormat.HIGHEST_LEVEL + 1)
                 .build();
         assertHalts(LogOperationType.CREATE_SHARD, future.toByteArray());
     }

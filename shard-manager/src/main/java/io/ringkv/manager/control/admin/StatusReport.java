@@ -74,6 +74,8 @@ public final class StatusReport {
                 .setRingEpoch(state.ringEpoch())
                 .setComplete(controller != null)
                 .setManagerTerm(leadership.term())
+                .setLevel(state.level())
+                .setActiveLevel(state.activeLevel())
                 .setPlaced(state.isPlaced());
         if (leadership.leader() != null) {
             status.setManagerLeader(leadership.leader().value());
@@ -112,6 +114,7 @@ public final class StatusReport {
         ServerStatus.Builder status = ServerStatus.newBuilder()
                 .setServer(ShardMapMessages.toMessage(record.withState(observed(record))))
                 .setVersion(server.version())
+                .setLevelHighest(server.levelHighest())
                 .setDraining(server.draining());
         if (server.maintenance() != null) {
             status.setMaintenanceLeftMillis(

@@ -25,6 +25,7 @@ import io.ringkv.rpc.PrepareReplica;
 import io.ringkv.rpc.RecoverReplica;
 import io.ringkv.rpc.RemoveVoter;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.SetShardLevel;
 import io.ringkv.rpc.TransferLeader;
 import io.ringkv.rpc.VoterAddress;
 import java.util.ArrayList;
@@ -159,6 +160,13 @@ public final class Instructions {
         }
         ReplicaReport made = heartbeats.replica(voters.get(0), shard);
         return made == null || made.getLedgerState() == LedgerState.LEDGER_STATE_PREPARED;
+    }
+
+    /** Raise the shard's feature level. */
+    public static Instruction setLevel(ManagedShard shard, int level) {
+        return about(shard)
+                .setSetLevel(SetShardLevel.newBuilder().setLevel(level))
+                .build();
     }
 
     /** Discard a replica whose state differs from the others. */

@@ -109,14 +109,11 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
 
     private static PlaceShards place(ClusterState state, List<RegisteredServer> servers, Supplier<GroupId> groups) {
         Ring ring = Ring.equalArcs(state.requireBootstrapRecord().settings().shards());
-        int level = Math.min(
-                ClusterState.HIGHEST_SHARD_LEVEL,
-                servers.stream().mapToInt(RegisteredServer::levelHighest).min().orElse(1));
         List<PlacedShard> placed = FirstPlacement.place(ring.shards(), state.replicationFactor(), candidates(servers));
         List<ManagedShard> shards = new ArrayList<>(placed.size());
         List<Ring.Arc> arcs = ring.arcs();
         for (int i = 0; i < placed.size(); i++) {
-            shards.add(shard(arcs.get(i), placed.get(i).voters(), groups, level));
+            shards.add(shard(arcs.get(i), placed.get(i).voters(), groups, state.level()));
         }
         return new PlaceShards(shards);
     }

@@ -10,6 +10,8 @@ public sealed interface ClusterCommand
                 PlaceShards,
                 MarkServer,
                 SettleLeaders,
+                RaiseLevel,
+                ActivateLevel,
                 DrainServer,
                 MaintainServer,
                 EndMaintenance,
@@ -64,6 +66,12 @@ public sealed interface ClusterCommand
 
         /** First leaders need no more moving. */
         R settle(SettleLeaders command);
+
+        /** Raises the cluster's feature level. */
+        R raiseLevel(RaiseLevel command);
+
+        /** All shards have reached a feature level. */
+        R activateLevel(ActivateLevel command);
 
         /** Starts or stops draining a server. */
         R drain(DrainServer command);

@@ -8,9 +8,11 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.Refusal;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.event.ServerRegistered;
+import java.util.List;
 import java.util.Objects;
 
 /**
@@ -54,6 +56,9 @@ public record RegisterServer(
     public Decision decide(ClusterState state) {
         if (!state.exists()) {
             return Decision.refuse(ErrorCode.NOT_BOOTSTRAPPED, "The cluster does not exist yet");
+        }
+        if (levelHighest < state.level()) {
+            return new Decision(List.of(), Refusal.olderRelease("server", levelHighest, state.level()));
         }
         RegisteredServer known = state.servers().get(server);
         if (!wantedLabel.isEmpty() && state.isLabelTaken(wantedLabel, server)) {

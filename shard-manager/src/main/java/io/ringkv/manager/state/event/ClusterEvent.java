@@ -10,6 +10,8 @@ public sealed interface ClusterEvent
                 ShardsPlaced,
                 ServerMarked,
                 LeadersSettled,
+                LevelRaised,
+                LevelActivated,
                 ServerDrainSet,
                 MaintenanceSet,
                 ServerRemoved,
@@ -53,6 +55,12 @@ public sealed interface ClusterEvent
 
         /** First leaders are settled. */
         R settled(LeadersSettled event);
+
+        /** The cluster's feature level was raised. */
+        R levelRaised(LevelRaised event);
+
+        /** All shards have reached a feature level. */
+        R levelActivated(LevelActivated event);
 
         /** The draining of a server started or stopped. */
         R drainSet(ServerDrainSet event);

@@ -59,6 +59,16 @@ public final class EventText implements ClusterEvent.Cases<String> {
     }
 
     @Override
+    public String levelRaised(LevelRaised event) {
+        return "feature level raised to " + event.level();
+    }
+
+    @Override
+    public String levelActivated(LevelActivated event) {
+        return "feature level " + event.level() + " is active on all shards";
+    }
+
+    @Override
     public String drainSet(ServerDrainSet event) {
         return "server " + names.apply(event.server())
                 + (event.on() ? " is being drained" : " is no longer being drained");

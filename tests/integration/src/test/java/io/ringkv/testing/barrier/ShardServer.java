@@ -150,6 +150,7 @@ final class ShardServer implements AutoCloseable {
                         NanoClock.system(),
                         InstantSource.system(),
                         BootIdSource.system(),
+                        level -> {},
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);
                         }),

@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
@@ -109,6 +110,9 @@ final class ManagerMember implements ClusterLog {
                 Runnable::run,
                 new ShardMapPublisher(),
                 group::newGroup);
+        for (ManagerMember member : group.members()) {
+            controller.upgrade().managers().supports(member.id(), FeatureLevel.HIGHEST);
+        }
     }
 
     void tick() {
@@ -184,7 +188,7 @@ final class ManagerMember implements ClusterLog {
                         .setHttpAddress(addresses.http())
                         .setZone(zone))
                 .setVersion("1.0")
-                .setLevelHighest(1)
+                .setLevelHighest(FeatureLevel.HIGHEST)
                 .build();
         CompletionStage<?> unused = heartbeatHandler
                 .register(request, controller, group.recordOfLeader())

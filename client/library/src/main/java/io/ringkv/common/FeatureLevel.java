@@ -1,0 +1,24 @@
+package io.ringkv.common;
+
+/**
+ * The feature levels that this release supports. A level names what may be written to logs and snapshots, and how it is
+ * applied. Code that applies a log goes by the level in its state, never by {@link #HIGHEST}. See docs/upgrading.md.
+ */
+public final class FeatureLevel {
+    /** The level of the first release, and of every empty log. */
+    public static final int LOWEST = 1;
+
+    public static final int HIGHEST = 2;
+
+    private FeatureLevel() {}
+
+    /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */
+    public static int fromField(int field) {
+        return Math.max(LOWEST, field);
+    }
+
+    /** The value for a field that must be absent at level 1, because the message is stored. */
+    public static int toField(int level) {
+        return level == LOWEST ? 0 : level;
+    }
+}

@@ -1,0 +1,143 @@
+package io.ringkv.manager.control.upgrade;
+
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.id.ManagerId;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.control.InFlightProposals;
+import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.control.reconcile.Instructions;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.command.ActivateLevel;
+import io.ringkv.manager.state.command.RaiseLevel;
+import io.ringkv.rpc.Instruction;
+import io.ringkv.rpc.ReplicaReport;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Raises the feature level: first the cluster's, then that of each shard, and last the active level. Each step follows
+ * from the replicated state and the reports alone, so a new leader of the managers or of a shard simply continues.
+ * Confined to the control thread.
+ */
+public final class UpgradeController {
+    /** How long the initial placement waits for a manager that has not reported its level. */
+    private static final long REPORT_WAIT_MILLIS = 10_000;
+
+    private static final int SHARDS_NAMED = 10;
+
+    private final HeartbeatCache heartbeats;
+    private final InFlightProposals proposals;
+    private final ManagerReports managers = new ManagerReports();
+    private long waitingSinceMillis = -1;
+
+    public UpgradeController(HeartbeatCache heartbeats, InFlightProposals proposals) {
+        this.heartbeats = heartbeats;
+        this.proposals = proposals;
+    }
+
+    public ManagerReports managers() {
+        return managers;
+    }
+
+    /** The command that raises the cluster to the highest level of this release. It may be refused. */
+    public RaiseLevel command(ClusterState state) {
+        return new RaiseLevel(
+                FeatureLevel.HIGHEST,
+                roster(state)
+                        .filter(manager -> managers.levelOf(manager) >= FeatureLevel.HIGHEST)
+                        .toList());
+    }
+
+    private static Stream<ManagerId> roster(ClusterState state) {
+        return Stream.concat(state.managers().members().stream(), state.managers().standbys().stream())
+                .map(ManagerRecord::id);
+    }
+
+    private boolean canRaise(ClusterState state) {
+        return !command(state).decide(state).events().isEmpty();
+    }
+
+    /**
+     * Raises the level of a new cluster whose shards could be placed now.
+     *
+     * @return whether the placement must wait. It does not wait for a process of an older release, and only briefly
+     *     for a manager that is silent
+     */
+    public boolean raiseBeforePlacement(ClusterState state, long nowMillis) {
+        if (state.level() == FeatureLevel.HIGHEST) {
+            return false;
+        }
+        if (canRaise(state)) {
+            proposals.propose("raise-level", command(state));
+            return true;
+        }
+        boolean hasOlderServer = state.servers().values().stream()
+                .anyMatch(server -> server.isPresent() && server.levelHighest() < FeatureLevel.HIGHEST);
+        boolean hasOlderManager =
+                roster(state).map(managers::levelOf).anyMatch(level -> level > 0 && level < FeatureLevel.HIGHEST);
+        if (hasOlderServer || hasOlderManager) {
+            return false;
+        }
+        if (waitingSinceMillis < 0) {
+            waitingSinceMillis = nowMillis;
+        }
+        return nowMillis - waitingSinceMillis < REPORT_WAIT_MILLIS;
+    }
+
+    /**
+     * Instructions for the shards that the server leads below the cluster's level. These are also needed after the
+     * level is active: a shard may be recovered from a replica that had not reached it.
+     */
+    public List<Instruction> instructionsFor(ServerId server, List<ManagedShard> shards, ClusterState state, int most) {
+        List<Instruction> instructions = new ArrayList<>();
+        for (ManagedShard shard : shards) {
+            ReplicaReport report = heartbeats.replica(server, shard);
+            int level = report != null && report.getLeaderReady() ? report.getLevel() : 0;
+            if (level > 0 && level < state.level() && instructions.size() < most) {
+                instructions.add(Instructions.setLevel(shard, state.level()));
+            }
+        }
+        return instructions;
+    }
+
+    /** Activates the cluster's level once all shards have reached it. */
+    public void decide(ClusterState state) {
+        if (isRaisingShards(state) && shardsBehind(state).findAny().isEmpty()) {
+            proposals.propose("activate-level", new ActivateLevel(state.level()));
+        }
+    }
+
+    private static boolean isRaisingShards(ClusterState state) {
+        return state.isPlaced() && state.activeLevel() < state.level();
+    }
+
+    /** A replica reports only what it has applied, so one report proves that the shard has committed the level. */
+    private Stream<ManagedShard> shardsBehind(ClusterState state) {
+        return state.shards().values().stream()
+                .filter(shard -> shard.record().voters().stream()
+                        .map(voter -> heartbeats.replica(voter, shard))
+                        .noneMatch(report -> report != null && report.getLevel() >= state.level()));
+    }
+
+    /** Human-readable notices about an upgrade that is possible or in progress, and about diverged managers. */
+    public List<String> notices(ClusterState state) {
+        List<String> notices = new ArrayList<>(managers.notices(state.managers()));
+        List<String> behind = isRaisingShards(state)
+                ? shardsBehind(state)
+                        .map(shard -> shard.record().id().toString())
+                        .toList()
+                : List.of();
+        if (!behind.isEmpty()) {
+            notices.add("The upgrade to feature level " + state.level() + " is waiting for the leaders of shards "
+                    + String.join(", ", behind.subList(0, Math.min(SHARDS_NAMED, behind.size())))
+                    + (behind.size() > SHARDS_NAMED ? " and " + (behind.size() - SHARDS_NAMED) + " more." : "."));
+        } else if (state.isPlaced() && canRaise(state)) {
+            notices.add("All servers and managers support feature level " + FeatureLevel.HIGHEST
+                    + ". To finish the upgrade, which cannot be undone, run: ringkv cluster upgrade");
+        }
+        return notices;
+    }
+}

@@ -1,0 +1,37 @@
+package io.ringkv.manager.state.command;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.event.LevelActivated;
+
+/**
+ * Records that all shards have reached a feature level, so that clients and the planner may use its features.
+ *
+ * @param level the level that every shard has reported
+ */
+public record ActivateLevel(int level) implements ClusterCommand {
+
+    @Override
+    public Decision decide(ClusterState state) {
+        if (level > state.level()) {
+            return Decision.refuse(
+                    ErrorCode.CONDITION_FAILED,
+                    "Feature level " + level + " cannot be activated, because the cluster is at level "
+                            + state.level());
+        }
+        return state.isPlaced() && level > state.activeLevel()
+                ? Decision.of(new LevelActivated(level))
+                : Decision.nothing();
+    }
+
+    @Override
+    public boolean isLeadersDecision() {
+        return true;
+    }
+
+    @Override
+    public <R> R match(Cases<R> cases) {
+        return cases.activateLevel(this);
+    }
+}
