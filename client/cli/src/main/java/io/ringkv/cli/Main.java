@@ -1,6 +1,7 @@
 package io.ringkv.cli;
 
 import io.ringkv.cli.admin.ClusterSetCommand;
+import io.ringkv.cli.admin.ClusterUpgradeCommand;
 import io.ringkv.cli.admin.ManagerAddCommand;
 import io.ringkv.cli.admin.ManagerRemoveCommand;
 import io.ringkv.cli.admin.OperationCancelCommand;
@@ -55,9 +56,10 @@ public final class Main {
         addToGroup(
                 root,
                 "cluster",
-                "Create a cluster or change its settings.",
+                "Create a cluster, change its settings or upgrade it.",
                 new BootstrapCommand(),
-                new ClusterSetCommand());
+                new ClusterSetCommand(),
+                new ClusterUpgradeCommand());
         addToGroup(
                 root,
                 "server",

@@ -3,6 +3,7 @@ package io.ringkv.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
@@ -100,6 +101,24 @@ class DataDirectoryTest {
             Files.write(file, changed);
             assertUnusable("byte " + at + " changed");
         }
+    }
+
+    @Test
+    void writesFormat1UntilAHigherLevelIsRequiredAndThenKeepsIt() throws IOException {
+        Path file = root.resolve("identity");
+        try (DataDirectory<String> directory = open()) {
+            directory.requireLevel(1);
+            directory.requireLevel(FeatureLevel.HIGHEST + 1);
+            assertThat(file).content().contains("format: 1\n");
+
+            directory.requireLevel(2);
+            assertThat(file).content().contains("format: 2\n");
+        }
+        try (DataDirectory<String> directory = open()) {
+            directory.requireLevel(1);
+            directory.store("other");
+        }
+        assertThat(file).content().contains("format: 2\n", "other");
     }
 
     @Test

@@ -31,6 +31,7 @@ public final class ClusterInvariants {
         ClusterState after = applied.state();
         checkEpochs(context, before, after, applied);
         checkServers(context, before, after);
+        checkLevels(context, before, after);
         if (after.isPlaced()) {
             assertThat(after.shardMap().isComplete())
                     .as("%s: ring covered once", context)
@@ -145,6 +146,14 @@ public final class ClusterInvariants {
                     .isGreaterThan(
                             Objects.requireNonNull(before.shards().get(id)).reservedEpoch());
         }
+    }
+
+    private static void checkLevels(String context, ClusterState before, ClusterState after) {
+        assertThat(after.level()).as("%s: levels never fall", context).isGreaterThanOrEqualTo(before.level());
+        assertThat(after.activeLevel()).as("%s: active level", context).isBetween(before.activeLevel(), after.level());
+        assertThat(after.servers().values())
+                .as("%s: every server that may return can read the cluster's level", context)
+                .allMatch(server -> !server.isPresent() || server.levelHighest() >= after.level());
     }
 
     private static void checkServers(String context, ClusterState before, ClusterState after) {

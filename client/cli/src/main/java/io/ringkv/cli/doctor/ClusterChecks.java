@@ -59,6 +59,7 @@ final class ClusterChecks {
         checks.found.addAll(VitalsChecks.of(view));
         checks.found.addAll(MemoryBudgetCheck.of(view));
         checks.versions();
+        checks.found.addAll(UpgradeChecks.of(view));
         checks.operations();
         checks.factor();
         checks.balance();

@@ -184,6 +184,11 @@ public final class ClusterView {
                         + (manager.getDown() ? "DOWN" : "not reachable"));
             }
         }
+        members().stream()
+                .filter(manager -> manager.getDivergedIndex() > 0)
+                .forEach(manager -> problems.add("manager "
+                        + manager.getManager().getLabel() + " has a different state than the leader after log entry "
+                        + manager.getDivergedIndex()));
         if (status.getComplete() && members().size() < status.getManagersWanted()) {
             problems.add(
                     "the manager group has " + members().size() + " of " + status.getManagersWanted() + " members");

@@ -117,6 +117,7 @@ public final class StatusCommand extends InspectCommand {
         document.put("notices", view.status().getNoticesList());
         document.put("ringEpoch", view.status().getRingEpoch());
         document.put("replicationFactor", view.status().getReplicationFactor());
+        new FeatureLevels(view).addTo(document);
         document.put("managerLeader", view.managerLeader());
         List<Object> managers = new ArrayList<>();
         for (ManagerStatus manager : view.managers()) {
@@ -127,6 +128,7 @@ public final class StatusCommand extends InspectCommand {
             object.put("reachable", manager.getReachable());
             object.put("standby", manager.getStandby());
             object.put("down", manager.getDown());
+            object.put("diverged", manager.getDivergedIndex() > 0);
             Build.parse(manager.getVersion()).addTo(object);
             managers.add(object);
         }
@@ -170,6 +172,7 @@ public final class StatusCommand extends InspectCommand {
                 + view.shardsFullyReplicated() + " fully replicated, " + (total - view.shardsFullyReplicated())
                 + " under-replicated");
         Build.summary(view).forEach(build -> console.line("Build     " + build));
+        console.line("Features  level " + new FeatureLevels(view).text());
         printOperations(view, console);
         console.line("");
         if (view.servers().size() > SERVERS_LISTED && !console.verbose()) {

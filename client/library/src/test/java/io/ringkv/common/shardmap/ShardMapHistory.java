@@ -55,7 +55,7 @@ public final class ShardMapHistory {
             case 5 -> toggle(servers, server(1 + random.nextInt(9)));
             default -> toggle(managers, manager(1 + random.nextInt(5)));
         }
-        return new ShardMap(CLUSTER, map.ringEpoch() + 1, 3, shards, servers, managers);
+        return new ShardMap(CLUSTER, map.ringEpoch() + 1, 3, shards, servers, managers, map.ringEpoch() < 5 ? 1 : 2);
     }
 
     private void split(List<ShardRecord> shards, int at) {

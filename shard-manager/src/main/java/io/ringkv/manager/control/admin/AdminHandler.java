@@ -124,6 +124,12 @@ public final class AdminHandler {
                                     state, running, question.getOperations().getNumber());
                         }
                         case PLAN -> {
+                            if (question.getPlan().hasUpgradeCluster()) {
+                                Answer plan = Answer.newBuilder()
+                                        .setPlan(leading.upgrade().plan(state))
+                                        .build();
+                                yield () -> plan;
+                            }
                             PlacementView view = leading.placementView();
                             OperationLimits limits = leading.operationLimits();
                             yield () -> PlanQueries.plan(state, view, limits, question.getPlan());

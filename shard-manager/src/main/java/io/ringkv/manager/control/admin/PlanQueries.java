@@ -84,8 +84,8 @@ final class PlanQueries {
             }
             case SET_REPLICATION_FACTOR ->
                 new PlannedChange.Replication(question.getSetReplicationFactor().getReplicationFactor());
-            // MembershipAdminHandler plans changes of managers.
-            case ADD_MANAGER, REMOVE_MANAGER, CHANGE_NOT_SET ->
+            // MembershipAdminHandler plans changes of managers, and UpgradeController the upgrade.
+            case ADD_MANAGER, REMOVE_MANAGER, UPGRADE_CLUSTER, CHANGE_NOT_SET ->
                 throw new RingKvException(ErrorCode.OPERATION_UNSUPPORTED, "This manager cannot plan such a change");
         };
     }

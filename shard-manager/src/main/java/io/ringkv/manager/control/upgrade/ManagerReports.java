@@ -1,11 +1,8 @@
 package io.ringkv.manager.control.upgrade;
 
 import io.ringkv.common.id.ManagerId;
-import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.rpc.DigestAt;
 import io.ringkv.rpc.ManagerStatus;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.slf4j.Logger;
@@ -61,18 +58,5 @@ public final class ManagerReports {
         if (last != null) {
             status.setComparedIndex(last.index()).setDivergedIndex(last.differs() ? last.index() : 0);
         }
-    }
-
-    /** A notice that names the members whose state differs from the leader's; none if all agree. */
-    List<String> notices(ManagerRoster roster) {
-        List<String> diverged = roster.members().stream()
-                .filter(member -> hasDiverged(member.id()))
-                .map(ManagerRecord::label)
-                .sorted()
-                .toList();
-        return diverged.isEmpty()
-                ? List.of()
-                : List.of("The managers have diverged: after the same log entry, the state of "
-                        + String.join(", ", diverged) + " differs from the leader's. See ringkv doctor.");
     }
 }

@@ -8,9 +8,11 @@ import io.ringkv.manager.control.InFlightProposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.control.reconcile.Instructions;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.ActivateLevel;
 import io.ringkv.manager.state.command.RaiseLevel;
+import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
 import java.util.ArrayList;
@@ -49,6 +51,21 @@ public final class UpgradeController {
                 roster(state)
                         .filter(manager -> managers.levelOf(manager) >= FeatureLevel.HIGHEST)
                         .toList());
+    }
+
+    /** What {@link #command} would do, or why it would be refused. */
+    public ClusterPlan plan(ClusterState state) {
+        ClusterPlan.Builder plan = ClusterPlan.newBuilder().setRingEpoch(state.ringEpoch());
+        Decision decision = command(state).decide(state);
+        if (decision.refusal() != null) {
+            return plan.addRefusals(decision.refusal().sentence()).build();
+        }
+        return plan.addEffects(
+                        decision.events().isEmpty()
+                                ? "The cluster is already at feature level " + state.level() + "."
+                                : "The feature level will rise from " + state.level() + " to " + FeatureLevel.HIGHEST
+                                        + ". Older releases will refuse to start on the data afterwards.")
+                .build();
     }
 
     private static Stream<ManagerId> roster(ClusterState state) {
@@ -122,9 +139,9 @@ public final class UpgradeController {
                         .noneMatch(report -> report != null && report.getLevel() >= state.level()));
     }
 
-    /** Human-readable notices about an upgrade that is possible or in progress, and about diverged managers. */
+    /** Human-readable notices about an upgrade that is possible or in progress. */
     public List<String> notices(ClusterState state) {
-        List<String> notices = new ArrayList<>(managers.notices(state.managers()));
+        List<String> notices = new ArrayList<>();
         List<String> behind = isRaisingShards(state)
                 ? shardsBehind(state)
                         .map(shard -> shard.record().id().toString())

@@ -18,6 +18,7 @@ import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.event.OperationChanged;
 import io.ringkv.manager.state.event.ReplicasChanged;
+import io.ringkv.manager.state.event.ShardsPlaced;
 import java.util.Collection;
 import java.util.EnumMap;
 import java.util.List;
@@ -68,6 +69,10 @@ final class SimulationChecks {
                                 "%s: published voters of shard %s were committed: %s",
                                 network.context(), changed.shard(), changed.voters())
                         .isTrue();
+            } else if (recorded.event() instanceof ShardsPlaced) {
+                assertThat(applied.state().activeLevel())
+                        .as("%s: a new cluster is placed at the highest level", network.context())
+                        .isEqualTo(ClusterState.HIGHEST_LEVEL);
             } else if (recorded.event() instanceof OperationChanged changed) {
                 Operation operation = changed.operation();
                 if (operation.number() > before.operations().started()) {

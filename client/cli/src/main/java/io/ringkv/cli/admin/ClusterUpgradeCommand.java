@@ -1,0 +1,75 @@
+package io.ringkv.cli.admin;
+
+import io.ringkv.cli.Console;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.ChangeReply;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.PlanQuestion;
+import io.ringkv.rpc.UpgradeCluster;
+import java.util.concurrent.ExecutionException;
+import picocli.CommandLine.Command;
+
+/** Implements {@code ringkv cluster upgrade}. */
+@Command(
+        name = "upgrade",
+        description = {
+            "Finish a rolling upgrade: raise the cluster's feature level to that of the new release.",
+            "Refused unless every server, manager and standby runs the new release. It cannot be undone: older"
+                    + " releases refuse to start on the data afterwards."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv cluster upgrade --plan",
+            "  ringkv cluster upgrade --wait",
+        })
+public final class ClusterUpgradeCommand extends LongChangeCommand {
+
+    @Override
+    ChangeRequest.Builder change() {
+        return ChangeRequest.newBuilder().setUpgradeCluster(UpgradeCluster.getDefaultInstance());
+    }
+
+    @Override
+    PlanQuestion plan() {
+        return PlanQuestion.newBuilder()
+                .setUpgradeCluster(UpgradeCluster.getDefaultInstance())
+                .build();
+    }
+
+    @Override
+    int execute(RingKvClient client, Console console) throws Exception {
+        try {
+            return super.execute(client, console);
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RingKvException cause && cause.code() == ErrorCode.OPERATION_UNSUPPORTED) {
+                throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                        .sentence("The cluster cannot be upgraded: the leading manager runs an older release")
+                        .advice("Start all servers and managers with the new release, and try again.")
+                        .build();
+            }
+            throw e;
+        }
+    }
+
+    @Override
+    String describe(ChangeReply reply) {
+        return reply.getChanged()
+                ? "The cluster's feature level was raised."
+                : "The cluster is already at the highest feature level of its leading manager.";
+    }
+
+    @Override
+    Progress progress(ClusterStatus status, ChangeReply accepted) {
+        boolean isActive = !status.getPlaced() || status.getActiveLevel() == status.getLevel();
+        return new Progress(isActive ? 1 : 0, 1, "shards are being raised to feature level " + status.getLevel());
+    }
+
+    @Override
+    String howToStop() {
+        return "that is not possible, because feature levels never fall";
+    }
+}
