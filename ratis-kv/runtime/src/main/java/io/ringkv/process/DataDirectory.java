@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 public final class DataDirectory<I> implements AutoCloseable {
 
-    private static final String IDENTITY = "identity";
+    static final String IDENTITY = "identity";
 
     /** The only files allowed in a directory without an identity, which is written right after the lock is taken. */
     private static final List<String> BEFORE_IDENTITY = List.of("lock", IDENTITY, IDENTITY + ".new");

@@ -70,7 +70,7 @@ public final class ManagerProcess implements AutoCloseable {
     private static final int BOOTSTRAP_QUEUE = 16;
     private static final int ANSWER_QUEUE = 16;
     private static final long TEND_MILLIS = 1_000;
-    private static final String LOG_DIRECTORY = "raft";
+    static final String LOG_DIRECTORY = "raft";
 
     private final ManagerConfig config;
     private final ManagerSelfDescription selfDescription;
@@ -175,6 +175,7 @@ public final class ManagerProcess implements AutoCloseable {
      */
     public static ManagerProcess start(
             ManagerConfig config, NanoClock clock, InstantSource wallClock, MeterRegistry registry) {
+        ManagerFormatCheck.run(config.dataDirectory());
         CloseStack closing = new CloseStack();
         try {
             ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);

@@ -27,7 +27,7 @@ public record AckState(long term, long votedFor, LogPosition acknowledged, long 
     public static final AckState NONE = new AckState(0, 0, LogPosition.NONE, -1);
 
     private static final int MAGIC = 0x524b5052;
-    private static final int FORMAT = 1;
+    static final int FORMAT = 1;
     private static final int CRC_AT = BYTES - 4;
 
     /** After an answer in this term. */
@@ -91,14 +91,17 @@ public record AckState(long term, long votedFor, LogPosition acknowledged, long 
 
     /** Returns null for anything that was not written by {@link #encode}. */
     static @Nullable AckState decode(byte[] bytes) {
-        ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (bytes.length != BYTES
-                || checksum(bytes) != in.getInt(CRC_AT)
-                || in.getInt() != MAGIC
-                || in.getInt() != FORMAT) {
+        if (formatOf(bytes) != FORMAT) {
             return null;
         }
+        ByteBuffer in = ByteBuffer.wrap(bytes).position(2 * Integer.BYTES);
         return new AckState(in.getLong(), in.getLong(), new LogPosition(in.getLong(), in.getLong()), in.getLong());
+    }
+
+    /** The format of a record; 0 if it is damaged. */
+    static int formatOf(byte[] bytes) {
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        return bytes.length == BYTES && checksum(bytes) == in.getInt(CRC_AT) && in.getInt() == MAGIC ? in.getInt() : 0;
     }
 
     private static int checksum(byte[] bytes) {

@@ -33,11 +33,11 @@ import org.slf4j.LoggerFactory;
  */
 public final class AckStateFile implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AckStateFile.class);
-    private static final String NAME = "promises";
+    static final String NAME = "promises";
     private static final Pattern MEMBER = Pattern.compile("[0-9a-f]{16}");
 
     /** Size of a slot: a sequence number followed by a record. */
-    private static final int PLACE_BYTES = 64;
+    static final int PLACE_BYTES = 64;
 
     private static final int LENGTH = 2 * PLACE_BYTES;
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,6 +69,20 @@ public final class ShardMapFile {
                 .putInt(crc(body))
                 .put(body);
         DurableFiles.replace(file, bytes.array());
+    }
+
+    /** Names the newer format of a file; null if it has none, or is damaged. */
+    public static @Nullable String newerPart(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        if (bytes.length < HEADER_BYTES || !Arrays.equals(bytes, 0, MAGIC.length, MAGIC, 0, MAGIC.length)) {
+            return null;
+        }
+        ByteBuffer header = ByteBuffer.wrap(bytes).position(MAGIC.length);
+        int format = header.getInt();
+        // The checksum does not cover the format, so an implausible number counts as damage.
+        boolean isIntact = format <= Byte.MAX_VALUE
+                && header.getInt() == crc(Arrays.copyOfRange(bytes, HEADER_BYTES, bytes.length));
+        return isIntact && format > FORMAT ? "format " + format + " (known: " + FORMAT + ")" : null;
     }
 
     private static ShardMap decode(byte[] bytes) throws InvalidProtocolBufferException {

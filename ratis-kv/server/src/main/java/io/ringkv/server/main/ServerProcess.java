@@ -188,6 +188,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Starts a server whose components are wrapped by {@code parts}. */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
+        ServerFormatCheck.run(config.dataDirectory());
         CloseStack closing = new CloseStack();
         try {
             ServerProcess process = new ServerProcess(config, parts, closing);

@@ -23,7 +23,7 @@ public record ReplicaPaths(Path data) {
     private static final Pattern GROUP = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
     /** The replica ledger. */
-    Path ledger() {
+    public Path ledger() {
         return data.resolve("ledger");
     }
 

@@ -11,8 +11,10 @@ import io.ringkv.server.shard.SessionCodec;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardMetaCodec;
 import io.ringkv.server.shard.ShardState;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Marks a replica as cleanly closed. It names the store file and holds all state that is not in that file. Written last
@@ -108,6 +110,20 @@ public record CleanMarker(
         } catch (IllegalArgumentException e) {
             throw new MalformedBytesException("marker: " + e.getMessage());
         }
+    }
+
+    /** Names the newer format of a marker; null if it has none, or is damaged. */
+    public static @Nullable String newerPart(byte[] bytes) {
+        int end = bytes.length - Integer.BYTES;
+        if (end < Long.BYTES) {
+            return null;
+        }
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, end);
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        long magic = in.getLong(0);
+        boolean isIntact = (int) crc.getValue() == in.getInt(end) && magic >>> Byte.SIZE == MAGIC >>> Byte.SIZE;
+        return isIntact && magic > MAGIC ? "format " + (magic & 0xff) + " (known: " + (MAGIC & 0xff) + ")" : null;
     }
 
     private static CleanMarker decodeFields(ByteReader in) {

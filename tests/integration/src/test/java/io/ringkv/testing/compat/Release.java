@@ -9,6 +9,8 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
 
 /** The directory of fixtures of one release. */
 record Release(Path directory) {
@@ -29,6 +31,27 @@ record Release(Path directory) {
         List<String> lines = Files.readAllLines(directory.resolve(file));
         assertThat(lines).as("%s of release %s", file, this).isNotEmpty();
         return lines;
+    }
+
+    /** Unpacks the data directories of a set, {@code stopped} or {@code killed}. */
+    void unzip(String set, Path target, boolean withStores) throws IOException {
+        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {
+            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+                if (!withStores && entry.getName().contains("/store/")) {
+                    continue;
+                }
+                if (entry.isDirectory()) {
+                    Files.createDirectories(target.resolve(entry.getName()));
+                } else {
+                    Files.copy(zip, target.resolve(entry.getName()));
+                }
+            }
+        }
+    }
+
+    /** The first release, the only one whose data is at feature level 1. */
+    static Release first() {
+        return new Release(SourceTree.path("tests/integration/src/test/resources/compat/5765dad"));
     }
 
     /** Fails with the lines of a baseline that this build no longer has. Additions are compatible. */

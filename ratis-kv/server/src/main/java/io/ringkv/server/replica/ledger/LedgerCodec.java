@@ -4,12 +4,14 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.server.log.LogFormat;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes and decodes the ledger file. The format is big-endian: magic "RKLG", format (u16), flags (u16: 1 = stopped
@@ -94,6 +96,25 @@ final class LedgerCodec {
             return read(in.limit(end));
         } catch (BufferUnderflowException | IllegalArgumentException e) {
             throw new LedgerDamagedException("its contents are invalid: " + e.getMessage());
+        }
+    }
+
+    /** Names what only a newer release can have written; null if there is nothing, or the bytes are damaged. */
+    static @Nullable String newerPart(byte[] bytes) {
+        try {
+            int level = decode(bytes).entries().values().stream()
+                    .mapToInt(LedgerEntry::level)
+                    .max()
+                    .orElse(0);
+            return level > LogFormat.HIGHEST_LEVEL
+                    ? "feature level " + level + " (known: up to " + LogFormat.HIGHEST_LEVEL + ")"
+                    : null;
+        } catch (LedgerDamagedException e) {
+            int end = bytes.length - CRC_BYTES;
+            ByteBuffer in = ByteBuffer.wrap(bytes);
+            boolean isIntact = end >= HEADER_BYTES && in.getInt() == MAGIC && checksum(bytes, end) == in.getInt(end);
+            int format = isIntact ? Short.toUnsignedInt(in.getShort()) : 0;
+            return format > FORMAT ? "format " + format + " (known: " + FORMAT + ")" : null;
         }
     }
 
