@@ -1,19 +1,12 @@
 package io.ringkv.testing.compat;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.cli.CliContext;
-import io.ringkv.cli.Main;
-import io.ringkv.client.RingKvClient;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.SourceTree;
 import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The command line shows the version and commit of itself and of every process in the cluster. */
@@ -45,10 +38,6 @@ final class BuildVersionIT {
     }
 
     private static String run(String... words) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
-        CliContext context = new CliContext(
-                InputStream.nullInputStream(), out, out, Map.of(), false, false, RingKvClient::connect, false);
-        Main.commandLine(context).execute(words);
-        return out.toString(UTF_8);
+        return Commands.run(String.join(" ", words)).output();
     }
 }

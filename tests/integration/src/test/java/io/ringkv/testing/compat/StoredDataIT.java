@@ -6,6 +6,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import com.google.protobuf.TextFormat;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -13,21 +14,22 @@ import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import java.util.zip.ZipEntry;
-import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * This build opens the data directories of every release and finds everything in them.
+ * This build opens the data directories of every release and finds everything in them, before and after
+ * {@code cluster upgrade}.
  *
  * <p>The directories store their addresses, so the cases use the same fixed ports and must run one after another.
  */
 final class StoredDataIT {
+    private static final Duration PATIENCE = Duration.ofSeconds(60);
     /** After a clean shutdown a server reuses its stores. Without them, or after a crash, it loads its snapshots. */
     static Stream<Arguments> dataSets() throws IOException {
         return Release.all().stream()
@@ -41,7 +43,7 @@ final class StoredDataIT {
     @MethodSource("dataSets")
     void findsEverythingAndAcceptsWrites(Release release, String set, boolean withStores, @TempDir Path directory)
             throws IOException {
-        unzip(release.directory().resolve(set + ".zip"), directory, withStores);
+        release.unzip(set, directory, withStores);
         assertThat(StoredData.hasFirstLogSegment(directory.toFile(), ""))
                 .as("a log is complete, so the fixture would open without its snapshots")
                 .isFalse();
@@ -67,6 +69,8 @@ final class StoredDataIT {
                     .as("after the retries")
                     .containsExactlyElementsOf(state);
 
+            upgrade(cluster, directory, state, set.equals("killed"));
+
             for (String key : StoredData.keyOnEachShard(client, "filler")) {
                 long revision =
                         client.get(Bytes.utf8(key)).entry().orElseThrow().modRevision();
@@ -86,18 +90,24 @@ final class StoredDataIT {
         }
     }
 
-    private static void unzip(Path archive, Path directory, boolean withStores) throws IOException {
-        try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(archive))) {
-            for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
-                if (!withStores && entry.getName().contains("/store/")) {
-                    continue;
-                }
-                if (entry.isDirectory()) {
-                    Files.createDirectories(directory.resolve(entry.getName()));
-                } else {
-                    Files.copy(zip, directory.resolve(entry.getName()));
-                }
-            }
+    /** Raises the data to the newest format, in which it must survive a restart too. */
+    private static void upgrade(EmbeddedCluster cluster, Path directory, List<String> state, boolean restarts) {
+        Commands.upgrade(cluster.endpoints());
+        for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3", "s4")) {
+            Path identity = directory.resolve(name).resolve("identity");
+            EmbeddedCluster.await(
+                    PATIENCE,
+                    () -> Commands.read(identity).contains("format: " + FeatureLevel.HIGHEST + "\n"),
+                    () -> Commands.read(identity));
         }
+        if (restarts) {
+            List<String> names = Stream.concat(cluster.runningServers().stream(), cluster.runningManagers().stream())
+                    .toList();
+            names.forEach(cluster::kill);
+            cluster.restoreAll();
+        }
+        assertThat(StoredData.describe(cluster.client()))
+                .as("after the upgrade")
+                .containsExactlyElementsOf(state);
     }
 }
