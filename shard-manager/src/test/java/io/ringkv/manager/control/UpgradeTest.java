@@ -92,7 +92,7 @@ class UpgradeTest extends LeadingManager {
 
         assertRefused("s4 (DOWN)");
 
-        propose(new RemoveServer(id(4), true));
+        decide(new RemoveServer(id(4), true));
         assertThat(upgrade().getChanged()).isTrue();
     }
 
