@@ -27,6 +27,7 @@ final class OperatingGuideTest {
             "docs/cli.md",
             "docs/operating.md",
             "docs/troubleshooting.md",
+            "docs/upgrading.md",
             "docs/performance.md",
             "docs/reliability.md");
 
