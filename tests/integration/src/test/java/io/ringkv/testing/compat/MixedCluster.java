@@ -1,0 +1,120 @@
+package io.ringkv.testing.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.testing.process.ClusterPorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+
+/** Three servers and three managers as processes, each of which can run any distribution on its data directory. */
+final class MixedCluster implements AutoCloseable {
+    static final List<String> SERVERS = List.of("s1", "s2", "s3");
+    static final List<String> MANAGERS = List.of("m1", "m2", "m3");
+
+    private static final long END_SECONDS = 120;
+
+    /** Frequent snapshots, so that both releases read the other's; a quick manager, so that the test is short. */
+    private static final List<String> SERVER_SETTINGS = List.of("snapshot.entries=200", "manager.heartbeat=200ms");
+
+    private static final List<String> MANAGER_SETTINGS = List.of(
+            "liveness.tick=200ms", "operation.balance-after=500ms", "operation.retry-after=1s", "down-after=10m");
+
+    private final Path root;
+    private final int basePort = ClusterPorts.freeBase("127.0.0.1");
+    private final Map<String, Process> processes = new ConcurrentHashMap<>();
+    private final Thread atExit = new Thread(this::killAll);
+
+    MixedCluster(Path root) {
+        this.root = root;
+        Runtime.getRuntime().addShutdownHook(atExit);
+    }
+
+    String endpoints() {
+        return addresses(SERVERS) + "," + addresses(MANAGERS);
+    }
+
+    String addresses(List<String> names) {
+        return names.stream().map(name -> "127.0.0.1:" + port(name)).collect(Collectors.joining(","));
+    }
+
+    private int port(String name) {
+        return basePort + (MANAGERS.contains(name) ? ClusterPorts.MANAGERS_OFFSET : 0) + 10 * (name.charAt(1) - '1');
+    }
+
+    Path data(String name) {
+        return root.resolve(name);
+    }
+
+    /** What the last process of this name has logged. */
+    String log(String name) {
+        return Commands.read(root.resolve(name + ".log"));
+    }
+
+    /** Starts a server or manager; returns before it serves. */
+    void start(String name, Path distribution) throws IOException {
+        boolean isServer = SERVERS.contains(name);
+        List<String> settings = new ArrayList<>(isServer ? SERVER_SETTINGS : MANAGER_SETTINGS);
+        settings.addAll(List.of("data=" + data(name), "label=" + name, "base-port=" + port(name)));
+        if (isServer) {
+            settings.add("join=" + addresses(MANAGERS));
+        }
+        List<String> words = new ArrayList<>(List.of(isServer ? "server" : "manager"));
+        settings.forEach(setting -> words.addAll(List.of("-D", setting)));
+        launch(name, distribution, words);
+    }
+
+    /** Runs {@code ringkv} of a distribution under a name of its own. */
+    void launch(String name, Path distribution, List<String> arguments) throws IOException {
+        List<String> words =
+                new ArrayList<>(List.of(distribution.resolve("bin/ringkv").toString()));
+        words.addAll(arguments);
+        ProcessBuilder builder = new ProcessBuilder(words)
+                .redirectErrorStream(true)
+                .redirectOutput(root.resolve(name + ".log").toFile());
+        builder.environment().keySet().removeIf(variable -> variable.startsWith("RINGKV_"));
+        builder.environment().put("RINGKV_HEAP", "160m");
+        builder.environment().put("RINGKV_JAVA_OPTS", "-XX:TieredStopAtLevel=1");
+        processes.put(name, builder.start());
+    }
+
+    /** SIGTERM. */
+    void stop(String name) throws InterruptedException {
+        process(name).destroy();
+        int unused = exitCode(name);
+    }
+
+    /** SIGKILL. */
+    void kill(String name) throws InterruptedException {
+        process(name).destroyForcibly();
+        int unused = exitCode(name);
+    }
+
+    /** Waits for the end of a process. */
+    int exitCode(String name) throws InterruptedException {
+        assertThat(process(name).waitFor(END_SECONDS, TimeUnit.SECONDS))
+                .as(() -> name + " ends:\n" + log(name))
+                .isTrue();
+        return process(name).exitValue();
+    }
+
+    private Process process(String name) {
+        return Objects.requireNonNull(processes.get(name), name);
+    }
+
+    private void killAll() {
+        processes.values().forEach(process -> process.destroyForcibly().onExit().join());
+    }
+
+    @Override
+    public void close() {
+        killAll();
+        Runtime.getRuntime().removeShutdownHook(atExit);
+    }
+}

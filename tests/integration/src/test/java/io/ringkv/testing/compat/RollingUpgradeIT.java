@@ -1,0 +1,337 @@
+package io.ringkv.testing.compat;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import io.ringkv.cli.status.ClusterView;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.SourceTree;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.lab.run.FaultInjector;
+import io.ringkv.lab.run.LabRun;
+import io.ringkv.lab.run.LiveCounts;
+import io.ringkv.lab.run.LoadOptions;
+import io.ringkv.lab.run.RunListener;
+import io.ringkv.lab.run.RunPlan;
+import io.ringkv.lab.run.RunResult;
+import io.ringkv.lab.workload.WorkloadKind;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.ShardStatus;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.lab.check.Verdict;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Upgrades a cluster of the first release, one process at a time, while the lab checks a mixed workload. No call may
+ * fail. The release is built from the repository's history; {@code -Dringkv.release=DIRECTORY} names a distribution to
+ * use instead.
+ */
+@Tag("system")
+final class RollingUpgradeIT {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final int COMMIT_MISSING = 3;
+    private static final Path NEW = Path.of(Objects.requireNonNull(System.getenv("RINGKV_HOME"), "RINGKV_HOME"));
+
+    private final long startedNanos = System.nanoTime();
+    private final CompletableFuture<Runnable> endOfLoad = new CompletableFuture<>();
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path root;
+
+    private MixedCluster cluster;
+    private RingKvClient client;
+    private ClusterView view = new ClusterView(ClusterStatus.getDefaultInstance());
+
+    @BeforeEach
+    void connect() {
+        cluster = new MixedCluster(root);
+        client = RingKvClient.connect(ClientOptions.of(cluster.endpoints()));
+    }
+
+    @AfterEach
+    void close() {
+        endOfLoad.getNow(() -> {}).run();
+        client.close();
+        cluster.close();
+    }
+
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void upgradesTheFirstReleaseUnderLoadWithoutAFailedCall() throws Exception {
+        Path old = firstRelease();
+        for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
+            cluster.start(name, old);
+        }
+        Commands.awaitOutput(
+                "cluster bootstrap --servers 3 --shards 3 --timeout 1m -o json --managers "
+                        + cluster.addresses(MixedCluster.MANAGERS),
+                "expectedServers");
+        awaitReady();
+        FutureTask<RunResult> load = startLoad();
+
+        upgradeServersAndGoBack(old);
+        String oldManager = upgradeManagersAndGoBack(old);
+        Commands.awaitOutput(
+                "cluster upgrade --endpoints " + cluster.endpoints(), "to the leader: " + oldManager + ".");
+        assertThat(ringkv("cluster upgrade").output()).contains("SAFETY_REFUSED", "s2 (");
+        restart(oldManager, NEW);
+        restart("s2", NEW);
+        for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
+            assertThat(cluster.data(name).resolve("identity")).content().contains("format: 1\n");
+        }
+        String killedManager = raiseTheLevelWhileLeadersAreKilled();
+
+        endOfLoad.get().run();
+        RunResult result = load.get();
+        say("verdict " + result.verdict() + ": " + result.figures().operations() + " operations, errors "
+                + result.figures().errors());
+        assertThat(result.verdict())
+                .as("%s %s %s", result.checks(), result.replicas(), result.doubts())
+                .isEqualTo(Verdict.OK);
+        assertThat(result.note()).as("the load ran until the end").contains("told to stop");
+        assertThat(result.figures().errors()).isEmpty();
+        assertThat(result.figures().succeeded()).isPositive();
+
+        theFirstReleaseIsOnlyAClientNow(old, killedManager);
+    }
+
+    private Path firstRelease() throws IOException, InterruptedException {
+        String given = System.getProperty("ringkv.release");
+        if (given != null) {
+            return Path.of(given);
+        }
+        Path out = root.resolve("release.out");
+        Path err = root.resolve("release.err");
+        Process build = new ProcessBuilder(
+                        SourceTree.path("scripts/compat/build-release").toString(),
+                        Release.first().toString())
+                .redirectOutput(out.toFile())
+                .redirectError(err.toFile())
+                .start();
+        int exitCode = build.waitFor();
+        assumeFalse(exitCode == COMMIT_MISSING, () -> Commands.read(err));
+        assertThat(exitCode).as(Commands.read(err)).isZero();
+        say("built the first release");
+        return Path.of(Commands.read(out).strip());
+    }
+
+    private FutureTask<RunResult> startLoad() throws Exception {
+        LoadOptions options = new LoadOptions(8, 2, 100, Duration.ofMinutes(1), 1);
+        RunPlan plan = new RunPlan(WorkloadKind.MIXED, options, Duration.ofMinutes(20), 20, "upgrade", 1_000_000);
+        RunListener listener = new RunListener() {
+            @Override
+            public void begins(Runnable end) {
+                endOfLoad.complete(end);
+            }
+
+            @Override
+            public void say(String text) {}
+
+            @Override
+            public void second(int number, LiveCounts.Second counts) {}
+        };
+        FutureTask<RunResult> load =
+                new FutureTask<>(new LabRun(cluster.endpoints(), plan, FaultInjector.none(), listener)::run);
+        new Thread(load, "upgrade-load").start();
+        EmbeddedCluster.await(PATIENCE, endOfLoad::isDone, () -> "the load to begin");
+        return load;
+    }
+
+    /** Leaves s2 on the old release, with the logs, snapshots and stores that the new one wrote. */
+    private void upgradeServersAndGoBack(Path old) throws Exception {
+        restart("s1", NEW);
+        awaitEveryServerLeadsAndFollows();
+        receivesASnapshot("s1");
+        restart("s2", NEW);
+        receivesASnapshot("s3");
+        restart("s3", NEW);
+        restart("s2", old);
+        awaitEveryServerLeadsAndFollows();
+    }
+
+    /** Returns the manager that went back: it follows a leader of the new release. */
+    private String upgradeManagersAndGoBack(Path old) throws Exception {
+        String leader = Objects.requireNonNull(view.managerLeader());
+        for (String name : MixedCluster.MANAGERS) {
+            if (!name.equals(leader)) {
+                restart(name, NEW);
+            }
+        }
+        restart(leader, NEW);
+        String follower = MixedCluster.MANAGERS.stream()
+                .filter(name -> !name.equals(view.managerLeader()))
+                .findFirst()
+                .orElseThrow();
+        restart(follower, old);
+        // Either release may lead by now. Only the new one names all the processes that are left.
+        while (follower.equals(view.managerLeader())) {
+            restart(follower, old);
+        }
+        return follower;
+    }
+
+    /** Returns the manager that was killed, and stays down. */
+    private String raiseTheLevelWhileLeadersAreKilled() throws Exception {
+        Commands.awaitOutput("cluster upgrade --plan --endpoints " + cluster.endpoints(), "will rise from 1");
+        await(
+                "all managers agree",
+                seen -> seen.members().stream()
+                        .allMatch(manager -> manager.getLeader()
+                                || (manager.getComparedIndex() > 0 && manager.getDivergedIndex() == 0)));
+        String manager = Objects.requireNonNull(view.managerLeader());
+        String server = view.label(view.shards().get(0).getLeader());
+        // The server is killed first, so that its shard certainly needs a new leader to reach the level.
+        cluster.kill(server);
+        Commands.Result raised = ringkv("cluster upgrade");
+        assertThat(raised.exitCode()).as(raised.output()).isZero();
+        awaitFormat2(manager);
+        cluster.kill(manager);
+        await("the level is active", seen -> seen.status().getActiveLevel() == FeatureLevel.HIGHEST);
+        cluster.start(server, NEW);
+        awaitFormat2(server);
+        say("raised the level while " + server + " and " + manager + " were killed\n"
+                + ringkv("status").output());
+        return manager;
+    }
+
+    private void theFirstReleaseIsOnlyAClientNow(Path old, String manager) throws Exception {
+        cluster.launch("client", old, List.of("incr", "old", "--timeout", "1m", "--endpoints", cluster.endpoints()));
+        awaitFormat2("s1");
+        cluster.kill("s1");
+        for (String name : List.of("s1", manager)) {
+            Map<Path, String> before =
+                    FileFormatsTest.describe(cluster.data(name).resolve("raft"));
+            cluster.start(name, old);
+            assertThat(cluster.exitCode(name)).isNotZero();
+            assertThat(cluster.log(name))
+                    .contains("DATA_DIRECTORY_UNREADABLE", "the format is " + FeatureLevel.HIGHEST);
+            assertThat(FileFormatsTest.describe(cluster.data(name).resolve("raft")))
+                    .isEqualTo(before);
+        }
+        assertThat(cluster.exitCode("client")).as(cluster.log("client")).isZero();
+        say("the first release refuses to start: " + cluster.log("s1"));
+    }
+
+    private void restart(String name, Path distribution) throws Exception {
+        cluster.stop(name);
+        cluster.start(name, distribution);
+        String event = MixedCluster.SERVERS.contains(name) ? "event=server-started" : "event=manager-started";
+        EmbeddedCluster.await(PATIENCE, () -> cluster.log(name).contains(event), () -> cluster.log(name));
+        awaitReady();
+        if (MixedCluster.SERVERS.contains(name)) {
+            awaitReplication();
+        }
+        say(name + " runs the " + (distribution.equals(NEW) ? "new" : "first") + " release");
+    }
+
+    /** Takes a replica from every server and gives it back, which copies a snapshot from the shard's leader. */
+    private void receivesASnapshot(String server) {
+        long before = snapshotsLoaded(server);
+        setReplicationFactor(2);
+        await(
+                server + " has lost a replica",
+                seen -> seen.status().getOperationsCount() == 0
+                        && seen.shards().stream()
+                                .anyMatch(shard -> shard.getRecord().getReplicasList().stream()
+                                        .noneMatch(replica -> seen.label(replica.getServerId())
+                                                .equals(server))));
+        setReplicationFactor(3);
+        EmbeddedCluster.await(PATIENCE, () -> snapshotsLoaded(server) > before, () -> cluster.log(server));
+        awaitReady();
+        say(server + " loaded a snapshot of the other release");
+    }
+
+    private long snapshotsLoaded(String server) {
+        return cluster.log(server)
+                .lines()
+                .filter(line -> line.contains("event=snapshot-loaded"))
+                .count();
+    }
+
+    private void setReplicationFactor(int factor) {
+        Commands.Result result = ringkv("cluster set replication-factor " + factor + " --wait");
+        assertThat(result.exitCode()).as(result.output()).isZero();
+    }
+
+    private void awaitEveryServerLeadsAndFollows() {
+        await(
+                "every server leads a shard",
+                seen -> seen.problems().isEmpty()
+                        && seen.servers().stream().allMatch(server -> seen.leaders(server) == 1));
+        awaitReplication();
+        say("both releases lead and follow");
+    }
+
+    /** Waits until all three replicas of each shard have applied entries that were not committed when it began. */
+    private void awaitReplication() {
+        List<Long> committed = view.shards().stream()
+                .map(shard -> shard.getReplicasList().stream()
+                        .mapToLong(replica -> replica.getCommitIndex())
+                        .max()
+                        .orElse(0))
+                .toList();
+        await(
+                "all replicas follow",
+                seen -> seen.problems().isEmpty()
+                        && seen.shards().stream().allMatch(shard -> hasPassed(shard, committed)));
+    }
+
+    private static boolean hasPassed(ShardStatus shard, List<Long> committed) {
+        long index = committed.get(shard.getRecord().getShard() - 1) + 20;
+        return shard.getReplicasList().stream().allMatch(replica -> replica.getAppliedIndex() > index);
+    }
+
+    private void awaitFormat2(String name) {
+        Path identity = cluster.data(name).resolve("identity");
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> Commands.read(identity).contains("format: " + FeatureLevel.HIGHEST),
+                () -> name + ": " + Commands.read(identity));
+    }
+
+    private void awaitReady() {
+        await("the cluster is ready", seen -> seen.problems().isEmpty());
+    }
+
+    /** Polls the leading manager's status, and leaves the one that meets the condition in {@link #view}. */
+    private void await(String what, Predicate<ClusterView> condition) {
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> {
+                    try {
+                        view = new ClusterView(client.blocking().status(ReadOptions.defaults()));
+                        return view.status().getComplete() && condition.test(view);
+                    } catch (RingKvException noLeader) {
+                        return false;
+                    }
+                },
+                () -> what + "; logs in " + root + "\n" + view.problems() + "\n" + view.status());
+    }
+
+    private Commands.Result ringkv(String command) {
+        return Commands.run(command + " --timeout 2m --endpoints " + cluster.endpoints());
+    }
+
+    private void say(String text) {
+        System.out.printf("%4d s  %s%n", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNanos), text);
+    }
+}
