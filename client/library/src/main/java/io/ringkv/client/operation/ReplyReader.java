@@ -29,6 +29,12 @@ final class ReplyReader {
     AttemptOutcome learn(OperationAttempt attempt, Reply reply) {
         learnSession(attempt, reply);
         ErrorCode code = reply.getCode() == 0 ? ErrorCode.OK : ErrorCode.ofWire(reply.getCode());
+        ShardSession<PendingOperation> session = attempt.operation().session;
+        if (session != null && isOfAnotherWrite(attempt, reply, code)) {
+            session.usedElsewhere(attempt.generation());
+            // In doubt, because the earlier user of the sequence number may have sent this very write.
+            return new AttemptOutcome(AttemptOutcome.Kind.IN_DOUBT, ErrorCode.SESSION_EXPIRED, false, false, 0);
+        }
         AttemptOutcome answer = AttemptOutcome.answer(code);
         if (answer != null) {
             learnAnswer(attempt, reply);
@@ -43,6 +49,12 @@ final class ReplyReader {
                 named,
                 improved,
                 reply.getRetryAfterMillis());
+    }
+
+    /** Whether the shard knows a sequence number although no earlier attempt of this write can have reached its log. */
+    private static boolean isOfAnotherWrite(OperationAttempt attempt, Reply reply, ErrorCode code) {
+        PendingOperation operation = attempt.operation();
+        return (reply.getDuplicate() || code == ErrorCode.ABANDONED) && !operation.doubtful && !operation.done;
     }
 
     private static void learnAnswer(OperationAttempt attempt, Reply reply) {

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardSession<W> {
 
-    private final ClientId client;
     private final SequenceWindow window = new SequenceWindow();
     private final Set<W> waiting = new LinkedHashSet<>();
     private final Set<W> shedWrites = new HashSet<>();
+    private ClientId client;
     private long answerNanos;
     private int incarnation;
     private int generation;
@@ -67,6 +67,18 @@ public final class ShardSession<W> {
         if (ofGeneration == generation) {
             generation++;
             id = 0;
+        }
+    }
+
+    /**
+     * The shard has seen sequence numbers of this generation that this client has not sent: the client was restored from
+     * a snapshot of its machine, or cloned. The next write opens a session under another client id. The first 8 bytes
+     * stay, because servers compare them with the id of the stream.
+     */
+    public void usedElsewhere(int ofGeneration) {
+        if (ofGeneration == generation) {
+            client = new ClientId(client.high(), client.low() + 1);
+            expired(ofGeneration);
         }
     }
 

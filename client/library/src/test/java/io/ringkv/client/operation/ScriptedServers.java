@@ -75,7 +75,7 @@ final class ScriptedServers implements Transport {
     }
 
     /** Begins operations with a client that knows the shard as the record has it, and nothing else. */
-    void begin(ShardRecord known, PendingOperation... operations) {
+    OperationRunner begin(ShardRecord known, PendingOperation... operations) {
         ShardRouter router = new ShardRouter();
         router.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(known), List.of(), List.of()));
         OperationRunner runner = new OperationRunner(
@@ -88,6 +88,7 @@ final class ScriptedServers implements Transport {
                 new Sessions<>(new ClientId(5, 6)),
                 new Random(1));
         List.of(operations).forEach(runner::submit);
+        return runner;
     }
 
     void pass(Duration time) {

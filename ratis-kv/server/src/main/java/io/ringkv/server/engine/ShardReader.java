@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.common.id.ClientId;
 import io.ringkv.server.shard.ShardMeta;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,10 @@ public interface ShardReader {
     /** Identity, range, epochs and counters of the shard as applied; null until the shard's first entry is applied. */
     @Nullable
     ShardMeta meta();
+
+    /** The client of an open session; null if there is no such session, or its id is client-bound. Never waits. */
+    @Nullable
+    ClientId sessionOwner(long session);
 
     /** Index of the last applied entry (of any kind), published after the entry is visible to reads. */
     long appliedIndex();

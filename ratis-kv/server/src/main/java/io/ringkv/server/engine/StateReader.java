@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.common.id.ClientId;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
@@ -125,6 +126,11 @@ final class StateReader implements ShardReader {
     @Override
     public @Nullable ShardMeta meta() {
         return open().meta();
+    }
+
+    @Override
+    public @Nullable ClientId sessionOwner(long session) {
+        return open().counts().sessionOwners().get(session);
     }
 
     @Override

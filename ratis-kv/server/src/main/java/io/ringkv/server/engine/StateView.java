@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.common.id.ClientId;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.Position;
@@ -39,15 +40,23 @@ record StateView(
      * @param dataBytes their bytes
      * @param sessions number of sessions
      * @param sessionBytes what they count for
+     * @param sessionOwners a live view, which may be ahead of this state
      * @param contents digest of records and sessions
      */
-    record Counts(long keys, long dataBytes, int sessions, long sessionBytes, Digest contents) {
+    record Counts(
+            long keys,
+            long dataBytes,
+            int sessions,
+            long sessionBytes,
+            Map<Long, ClientId> sessionOwners,
+            Digest contents) {
         static Counts of(ShardState state) {
             return new Counts(
                     state.keys(),
                     state.dataBytes(),
                     state.sessions().size(),
                     state.sessions().bytes(),
+                    state.sessions().owners(),
                     state.contentsDigest());
         }
     }

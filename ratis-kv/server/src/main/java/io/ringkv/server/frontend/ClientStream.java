@@ -51,6 +51,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private final ClientStreams streams;
 
     private final OutboundFrames out;
+    private final SessionOwnership ownership = new SessionOwnership();
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final AtomicInteger unanswered = new AtomicInteger();
@@ -239,6 +240,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         }
         for (RequestHeader request : requests) {
             request.lease = lease;
+            ownership.attribute(request);
             dispatcher.handle(request, this);
         }
     }
@@ -253,6 +255,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         welcomed = true;
         if (!hello.getClientId().isEmpty()) {
             client = hello.getClientId();
+            ownership.hello(hello.getClientId());
         }
         ringEpochTold = handshake.ringEpoch();
         sendMessage(

@@ -143,8 +143,10 @@ final class RequestDispatcher {
             return notLeading(replica, request);
         }
         ShardMeta meta;
+        long session;
         try {
             meta = replica.reader().meta();
+            session = SessionOwnership.sessionOf(request, replica.reader());
         } catch (EngineClosedException e) {
             return ReadExecutor.notServing(replica);
         }
@@ -178,7 +180,7 @@ final class RequestDispatcher {
         ClientId client = request.session == 0 && logType.isWrite() ? request.clientIdOrNull() : null;
         WriteOperation operation = new WriteOperation(
                 logType,
-                request.session,
+                session,
                 logType.isWrite() ? request.sequence : 0,
                 request.floor,
                 client,

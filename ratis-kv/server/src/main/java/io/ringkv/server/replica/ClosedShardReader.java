@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.id.ClientId;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
@@ -42,6 +43,11 @@ final class ClosedShardReader implements ShardReader {
     @Override
     public @Nullable ShardMeta meta() {
         return null;
+    }
+
+    @Override
+    public @Nullable ClientId sessionOwner(long session) {
+        throw closed();
     }
 
     @Override

@@ -46,7 +46,7 @@ public final class ClientSession {
         this.count = original.count;
     }
 
-    /** Revision of the shard at which it was opened; with shard and incarnation it is the session's identity. */
+    /** Identifies the session within one incarnation of its shard; see {@link SessionIds}. */
     public long id() {
         return id;
     }

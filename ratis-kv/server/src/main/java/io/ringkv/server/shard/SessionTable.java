@@ -3,10 +3,12 @@ package io.ringkv.server.shard;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,6 +49,8 @@ public final class SessionTable {
 
     private final TreeMap<Long, ClientSession> byId = new TreeMap<>();
     private final Map<ClientId, Long> idByClient = new HashMap<>();
+    private final Map<Long, ClientId> owners = new ConcurrentHashMap<>();
+    private final Map<Long, ClientId> ownersView = Collections.unmodifiableMap(owners);
     private final DigestSum digest;
     private long generation;
     private long results;
@@ -71,6 +75,11 @@ public final class SessionTable {
         return byId.get(id);
     }
 
+    /** A live view of the client of each session that is not {@linkplain SessionIds client-bound}, for any thread. */
+    public Map<Long, ClientId> owners() {
+        return ownersView;
+    }
+
     /** The session of this client, or null. */
     public @Nullable ClientSession find(ClientId client) {
         Long id = idByClient.get(client);
@@ -80,7 +89,7 @@ public final class SessionTable {
     /**
      * Opens a session; the client must have none.
      *
-     * @param id revision consumed by opening
+     * @param id see {@link SessionIds}
      */
     public ClientSession open(long id, ClientId client, long idleMillis, long shardTimeMillis) {
         ClientSession session = new ClientSession(id, client, grantedIdle(idleMillis), 1, shardTimeMillis, generation);
@@ -136,6 +145,7 @@ public final class SessionTable {
         results -= session.resultCount();
         byId.remove(session.id());
         idByClient.remove(session.client());
+        owners.remove(session.id());
     }
 
     /** Sessions that are idle beyond their limit at this shard time, by id, at most {@code limit}. */
@@ -175,6 +185,9 @@ public final class SessionTable {
     private void put(ClientSession session) {
         byId.put(session.id(), session);
         idByClient.put(session.client(), session.id());
+        if (!SessionIds.isClientBound(session.id())) {
+            owners.put(session.id(), session.client());
+        }
     }
 
     private ClientSession beginChange(ClientSession session) {

@@ -190,7 +190,9 @@ public final class ShardApplier {
         if (session == null) {
             return refusal(ErrorCode.INVALID_ARGUMENT);
         }
-        return new OperationOutcome(ErrorCode.OK, session.id(), session.id(), 0, null, session.id(), false);
+        // Clients put the revision of a result into their session tokens, so it must be a real one.
+        long opened = SessionIds.isClientBound(session.id()) ? revision : session.id();
+        return new OperationOutcome(ErrorCode.OK, opened, session.id(), 0, null, session.id(), false);
     }
 
     /** Finds or opens the session of a client; null when the client id is invalid. */
@@ -201,9 +203,11 @@ public final class ShardApplier {
         SessionTable sessions = state.sessions();
         ClientId client = new ClientId(clientHigh, clientLow);
         ClientSession known = sessions.find(client);
-        return known != null
-                ? sessions.reopen(known, idleMillis, meta.shardTimeMillis())
-                : sessions.open(++revision, client, idleMillis, meta.shardTimeMillis());
+        if (known != null) {
+            return sessions.reopen(known, idleMillis, meta.shardTimeMillis());
+        }
+        long id = SessionIds.next(sessions, meta.level(), client, ++revision);
+        return sessions.open(id, client, idleMillis, meta.shardTimeMillis());
     }
 
     private OperationOutcome close(OperationCursor operation) {

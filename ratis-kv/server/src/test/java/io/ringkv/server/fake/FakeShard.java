@@ -1,6 +1,9 @@
 package io.ringkv.server.fake;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.ClientId;
+import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.server.engine.EngineClosedException;
@@ -28,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * Enough to tell whether the frontend brings the right operations in the right order. Thread-safe.
  */
 public final class FakeShard implements ShardReader {
+    /** The client that has opened every session, unless a test names another. */
+    public static final ByteString CLIENT = ByteString.copyFromUtf8("client id 16 byt");
+
     private record Waiter(long index, Runnable action, Runnable closed) {}
 
     private final TreeMap<byte[], StoredRecord> records = new TreeMap<>(Arrays::compareUnsigned);
@@ -39,6 +45,7 @@ public final class FakeShard implements ShardReader {
     private boolean closed;
     private volatile boolean onHeap;
     private volatile @Nullable Error storeError;
+    private volatile @Nullable ClientId owner = IdMessages.clientId(CLIENT);
     private volatile CompletableFuture<Boolean> disk = CompletableFuture.completedFuture(true);
     private final AtomicInteger hanging = new AtomicInteger();
 
@@ -295,6 +302,16 @@ public final class FakeShard implements ShardReader {
     public synchronized @Nullable ShardMeta meta() {
         checkOpen();
         return meta;
+    }
+
+    @Override
+    public @Nullable ClientId sessionOwner(long session) {
+        return owner;
+    }
+
+    /** Sets the client of every session; null if no session is open. */
+    public void setSessionOwner(@Nullable ClientId client) {
+        owner = client;
     }
 
     @Override

@@ -34,6 +34,7 @@ import io.ringkv.server.fake.FakeBarrier;
 import io.ringkv.server.fake.FakeDisk;
 import io.ringkv.server.fake.FakeReplica;
 import io.ringkv.server.fake.FakeReplicaHost;
+import io.ringkv.server.fake.FakeShard;
 import io.ringkv.server.frontend.read.Freshness;
 import io.ringkv.server.frontend.read.ReadThreads;
 import java.io.IOException;
@@ -51,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 /** A real listener and a real connection, with a fake shard 1 behind the frontend. */
 public final class FrontendHarness implements AutoCloseable {
     static final ClusterId CLUSTER = new ClusterId(new UUID(1, 2));
-    public static final ByteString CLIENT = ByteString.copyFromUtf8("client id 16 byt");
+    public static final ByteString CLIENT = FakeShard.CLIENT;
     static final int GET_THREADS = 4;
     static final FrontendSettings SETTINGS =
             new FrontendSettings(256 * 1024, 512 * 1024, 4 << 20, 8, 50, 5_000, 7, 20, 60_000, 10_000);

@@ -72,8 +72,24 @@ class FrontendReplicaReadTest {
     }
 
     @Test
+    void servesASessionReadOfALostRevisionOnlyAsAConfirmedLeader() throws Exception {
+        try (FrontendHarness brief = new FrontendHarness(FrontendHarness.SETTINGS.withReplicaWaitMillis(30))) {
+            brief.replica.state().store(new byte[] {'k'}, new byte[] {1});
+            Request.Builder lost = sessionGet(1, 1_000).toBuilder().setBudgetMillis(60_000);
+            assertThat(brief.execute(lost.build()).getCode()).isZero();
+
+            brief.barrier.refuse(ErrorCode.NOT_LEADER, null);
+            assertThat(brief.execute(lost.build()).getCode()).isEqualTo(ErrorCode.NOT_LEADER.number());
+
+            Request superseded = lost.setMinimumRevision(Long.MAX_VALUE).build();
+            assertThat(brief.execute(superseded).getCode()).isEqualTo(ErrorCode.REPLICA_BEHIND.number());
+        }
+    }
+
+    @Test
     void doesNotLetASessionReadWaitForAsLongAsItsClientWould() throws Exception {
         try (FrontendHarness brief = new FrontendHarness(FrontendHarness.SETTINGS.withReplicaWaitMillis(30))) {
+            brief.replica.loseLeadership(FakeReplica.OTHER);
             Request patient =
                     sessionGet(1, 3).toBuilder().setBudgetMillis(60_000).build();
 

@@ -1,6 +1,7 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
@@ -300,6 +301,11 @@ final class MemoryEngines implements ShardEngines {
         @Override
         public synchronized @Nullable ShardMeta meta() {
             return meta;
+        }
+
+        @Override
+        public @Nullable ClientId sessionOwner(long session) {
+            return null;
         }
 
         @Override

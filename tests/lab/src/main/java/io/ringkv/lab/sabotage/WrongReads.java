@@ -1,6 +1,7 @@
 package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.server.barrier.ReadBarrier;
@@ -134,6 +135,11 @@ final class WrongReads {
         @Override
         public @Nullable ShardMeta meta() {
             return real.meta();
+        }
+
+        @Override
+        public @Nullable ClientId sessionOwner(long session) {
+            return real.sessionOwner(session);
         }
 
         @Override

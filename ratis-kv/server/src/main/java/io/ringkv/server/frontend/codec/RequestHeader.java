@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The header fields of a received {@code Request}, and the position of its unparsed body in the frame.
  *
- * <p>Filled in by {@link FrameReader}; afterwards only the lease changes.
+ * <p>Filled in by {@link FrameReader}; afterwards only the lease and the sender change.
  */
 public final class RequestHeader {
     public static final int CLIENT_ID_BYTES = 16;
@@ -40,6 +40,9 @@ public final class RequestHeader {
 
     /** Memory the request holds on to until it is answered; null when it holds none. Set once, before it is handled. */
     public @Nullable FrameLease lease;
+
+    /** The first 8 bytes of the client id of its stream; null if unknown. Set once, before it is handled. */
+    public @Nullable Long senderPrefix;
 
     public RequestHeader(byte[] frame) {
         this.frame = frame;

@@ -86,6 +86,11 @@ public final class ReadExecutor {
         }
     }
 
+    /** Passes a read to the barrier, whatever consistency it asked for. */
+    void confirm(ReadRequest read) {
+        barrier.confirm(read.replica(), read);
+    }
+
     /** Rejects the queued reads whose clients are no longer waiting. */
     public void sweep() {
         lightReads.sweep();

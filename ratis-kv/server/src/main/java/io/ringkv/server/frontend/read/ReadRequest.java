@@ -49,6 +49,11 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         return body;
     }
 
+    /** Serves it as a linearizable read. */
+    void confirm() {
+        reads.confirm(this);
+    }
+
     @Override
     public void serve() {
         reads.run(this);

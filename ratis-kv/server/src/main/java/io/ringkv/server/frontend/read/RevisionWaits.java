@@ -89,6 +89,17 @@ public final class RevisionWaits {
         }
     }
 
+    /**
+     * Whether even the leader lacks the revision, as after a restore from an older copy. Waiting longer would not help,
+     * and a linearizable read returns every write that still exists. A client asks for the highest revision to rule out
+     * a superseded incarnation.
+     */
+    private static boolean isLostRevision(ReadRequest read) {
+        return read.replica().serving()
+                && read.exchange().request().minimumRevision != Long.MAX_VALUE
+                && !read.isAbandoned();
+    }
+
     private record Waiting(ReadRequest read, long expiresNanos) {
         boolean isFresh() {
             return RevisionWaits.isFresh(read);
@@ -185,6 +196,10 @@ public final class RevisionWaits {
                 if (waiting.isFresh()) {
                     // The replica caught up while the read was being added.
                     read.serve();
+                    return;
+                }
+                if (isLostRevision(read)) {
+                    read.confirm();
                     return;
                 }
                 Refusal refusal = Refusal.of(
