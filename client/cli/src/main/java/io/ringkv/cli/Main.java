@@ -21,6 +21,7 @@ import io.ringkv.cli.admin.ServerMaintenanceCommand;
 import io.ringkv.cli.admin.ServerRemoveCommand;
 import io.ringkv.cli.admin.ServerUndrainCommand;
 import io.ringkv.cli.cluster.BootstrapCommand;
+import io.ringkv.cli.doctor.AcknowledgeLossCommand;
 import io.ringkv.cli.ring.RingDiffCommand;
 import io.ringkv.cli.ring.RingHistoryCommand;
 import io.ringkv.cli.ring.RingShowCommand;
@@ -131,9 +132,10 @@ public final class Main {
         addToGroup(
                 root,
                 "recover",
-                "Recover shards that have permanently lost their majority.",
+                "Recover shards that have permanently lost their majority, and acknowledge data loss.",
                 new RecoverPlanCommand(),
-                new RecoverApplyCommand());
+                new RecoverApplyCommand(),
+                new AcknowledgeLossCommand());
     }
 
     /** Adds commands to a group. The group may already exist as a command of another module. */

@@ -3,6 +3,7 @@ package io.ringkv.app;
 import io.ringkv.cli.ConnectionOptions;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;
@@ -111,6 +112,10 @@ public abstract class ProcessCommand extends RingKvTask {
         }
         CompletableFuture<Void> unused = process.failure().thenAccept(reason -> {
             console.warn(String.valueOf(reason.getMessage()));
+            if (reason.code() == ErrorCode.DATA_DIRECTORY_LOST) {
+                // Closing would write the ledger and the clean markers into whatever is at the path now.
+                Runtime.getRuntime().halt(reason.code().exitCode().value());
+            }
             end.complete(reason.code().exitCode().value());
         });
         console.say(process.description());

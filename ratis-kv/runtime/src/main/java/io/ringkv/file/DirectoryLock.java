@@ -69,6 +69,8 @@ public final class DirectoryLock implements AutoCloseable {
     private static void writeHolder(FileChannel file) throws IOException {
         file.truncate(0);
         file.write(ByteBuffer.wrap((ownPid() + "\n").getBytes(StandardCharsets.US_ASCII)));
+        // A network file system sets the modification time when the bytes arrive, and that time is watched.
+        file.force(true);
     }
 
     private static String ownPid() {

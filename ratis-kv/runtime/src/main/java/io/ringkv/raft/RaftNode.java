@@ -12,6 +12,8 @@ import io.ringkv.raft.snapshot.TransferRate;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.RaftMetaFile;
+import io.ringkv.raft.workaround.CommittedLog;
+import io.ringkv.raft.workaround.CommittedLogGuard;
 import io.ringkv.raft.workaround.LogCacheLimit;
 import io.ringkv.raft.workaround.PacedGrpc;
 import io.ringkv.raft.workaround.RaftPort;
@@ -25,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.protocol.ClientId;
@@ -70,6 +73,7 @@ public final class RaftNode implements AutoCloseable {
     private final AtomicLong callIds = new AtomicLong();
     private final ConcurrentHashMap<GroupId, RaftDivision> divisions = new ConcurrentHashMap<>();
     private final RaftWatchdog watchdog;
+    private volatile BiConsumer<GroupId, CommittedLogGuard.Conflict> conflictListener = (group, conflict) -> {};
 
     private record RaftSettingsView(Path storageDirectory, int proposalByteLimit) {}
 
@@ -166,6 +170,14 @@ public final class RaftNode implements AutoCloseable {
     private static RingKvException portInUse(String host, int port, Throwable cause) {
         return new RingKvException(
                 ErrorCode.PORT_IN_USE, "Cannot listen on the Raft port " + host + ":" + port + ".", cause);
+    }
+
+    /**
+     * Sets who closes a group whose leader contradicts its committed log. Until then the group refuses every request,
+     * and calls the listener for each, on a network thread.
+     */
+    public void onConflict(BiConsumer<GroupId, CommittedLogGuard.Conflict> listener) {
+        conflictListener = listener;
     }
 
     /** The port the server listens on. */
@@ -339,6 +351,17 @@ public final class RaftNode implements AutoCloseable {
             if (division != null) {
                 division.machine().onForgotten(how);
             }
+        }
+
+        @Override
+        public @Nullable CommittedLog committedLog() {
+            RaftDivision division = division(group);
+            return division == null ? null : CommittedLog.of(division.ratis());
+        }
+
+        @Override
+        public void onConflict(CommittedLogGuard.Conflict conflict) {
+            conflictListener.accept(group, conflict);
         }
 
         @Override

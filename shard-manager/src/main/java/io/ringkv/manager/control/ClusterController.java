@@ -281,6 +281,11 @@ public final class ClusterController {
         return heartbeats.ringEpochSeen() <= state.ringEpoch();
     }
 
+    /** Whether this manager has not been {@linkplain #isActing acting} for longer than a normal lag explains. */
+    public boolean isLastinglyBehind() {
+        return behindSinceMillis == Long.MAX_VALUE;
+    }
+
     /** Human-readable notices about what is blocked or pending, and why. */
     public List<String> notices() {
         List<String> notices = new ArrayList<>();

@@ -32,12 +32,15 @@ import io.ringkv.manager.service.ManagerService;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
+import io.ringkv.process.DirectoryWatch;
+import io.ringkv.process.LossReports;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.RunFile;
 import io.ringkv.process.Threads;
 import io.ringkv.process.rpc.Listener;
+import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.rpc.support.ChannelCache;
@@ -80,6 +83,8 @@ public final class ManagerProcess implements AutoCloseable {
     private final CompletableFuture<Void> created = new CompletableFuture<>();
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final DataDirectory<ManagerIdentity> directory;
+    private final LossReports losses;
+    private final ScheduledExecutorService diskThread = Threads.timer("manager-disk");
     private final EventLoops loops;
     private final ManagerRaft raft;
     private final ManagerControl control;
@@ -99,7 +104,8 @@ public final class ManagerProcess implements AutoCloseable {
                 new ManagerIdentityFormat(),
                 () -> ManagerIdentity.fresh(newManagerId(random))));
         Quarantine.begin(directory, directory.resolve(LOG_DIRECTORY), () -> newManagerId(random));
-        this.selfDescription = new ManagerSelfDescription(directory, config.label(), this::self, clock);
+        this.losses = LossReports.open(directory.path());
+        this.selfDescription = new ManagerSelfDescription(directory, config.label(), this::self, losses, clock);
         ManagerRecord known = directory.identity().record();
         if (directory.identity().bootstrapRecord() != null) {
             directory.checkLabel(known == null ? "" : known.label(), config.label());
@@ -148,6 +154,7 @@ public final class ManagerProcess implements AutoCloseable {
                 controlThread);
         Membership membership =
                 new Membership(directory, raft, marker, control::setBootstrapRecord, () -> gone.complete(null));
+        watchForRestores(membership);
         openPorts(ports, membership);
         control.start();
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
@@ -201,6 +208,30 @@ public final class ManagerProcess implements AutoCloseable {
     private static ManagerId newManagerId(SecureRandom random) {
         long value = random.nextLong();
         return value == 0 ? newManagerId(random) : new ManagerId(value);
+    }
+
+    /**
+     * Fails if the data directory is lost. A member whose leader lacks committed entries leaves like a replaced one: its
+     * log is quarantined, and it returns as a standby.
+     */
+    private void watchForRestores(Membership membership) throws IOException {
+        closing.add(() -> Threads.end(diskThread));
+        new DirectoryWatch(directory.path()).start(diskThread, failure::complete);
+        var unused = raft.conflict()
+                .thenAcceptAsync(
+                        conflict -> {
+                            losses.record(
+                                    LossReports.MANAGERS,
+                                    conflict,
+                                    directory.identity().id().toString());
+                            try {
+                                membership.isGone();
+                                gone.complete(null);
+                            } catch (RingKvException e) {
+                                failure.complete(e);
+                            }
+                        },
+                        diskThread);
     }
 
     private RatisSettings ratis(int port) {
@@ -258,6 +289,7 @@ public final class ManagerProcess implements AutoCloseable {
         client.serve(
                 cluster.bindService(),
                 new ManagerService(bootstrap).bindService(),
+                new LossService(losses, diskThread).bindService(),
                 new AdminService(control, members, answers, channels).bindService());
         attend(membership, addresses, worker, client.port());
     }

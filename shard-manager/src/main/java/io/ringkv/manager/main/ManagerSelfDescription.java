@@ -9,6 +9,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.process.DataDirectory;
+import io.ringkv.process.LossReports;
 import io.ringkv.process.Threads;
 import io.ringkv.rpc.ProcessIdentity;
 import java.io.IOException;
@@ -28,6 +29,7 @@ final class ManagerSelfDescription {
     private final DataDirectory<ManagerIdentity> directory;
     private final String label;
     private final Supplier<ManagerRecord> self;
+    private final LossReports losses;
     private final NanoClock clock;
     private final long startedNanos;
     private final AtomicBoolean isMeasuring = new AtomicBoolean();
@@ -42,10 +44,15 @@ final class ManagerSelfDescription {
      * @param self this manager as others reach it
      */
     ManagerSelfDescription(
-            DataDirectory<ManagerIdentity> directory, String label, Supplier<ManagerRecord> self, NanoClock clock) {
+            DataDirectory<ManagerIdentity> directory,
+            String label,
+            Supplier<ManagerRecord> self,
+            LossReports losses,
+            NanoClock clock) {
         this.directory = directory;
         this.label = label;
         this.self = self;
+        this.losses = losses;
         this.clock = clock;
         this.startedNanos = clock.nanos();
     }
@@ -96,6 +103,7 @@ final class ManagerSelfDescription {
         DiskSpace space = disk;
         ProcessIdentity.Builder identity = ProcessIdentity.newBuilder()
                 .setManager(record())
+                .addAllLosses(losses.list())
                 .setVersion(BuildVersion.withCommit())
                 .setLevelHighest(FeatureLevel.HIGHEST)
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)

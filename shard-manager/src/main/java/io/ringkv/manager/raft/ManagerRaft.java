@@ -27,6 +27,7 @@ import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.LostTail;
 import io.ringkv.raft.storage.LostTermAndVote;
+import io.ringkv.raft.workaround.CommittedLogGuard;
 import io.ringkv.rpc.DigestAt;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -88,6 +89,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     private volatile @Nullable GroupId group;
     private final MemberGroup members;
     private final LeadershipHandover handover;
+    private final CompletableFuture<CommittedLogGuard.Conflict> conflict = new CompletableFuture<>();
     private int endedLooks;
 
     private ManagerRaft(
@@ -97,6 +99,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         this.storage = settings.storageDirectory();
         DurableFiles.createDirectories(storage);
         this.node = RaftNode.start(self.value(), settings, opened -> machine(opened, schedule, clock));
+        node.onConflict((conflicting, found) -> conflict.complete(found));
         this.members = new RaftMemberGroup(self, this::division);
         this.handover = new LeadershipHandover(clock, settings.electionTimeoutMaxMillis());
     }
@@ -126,6 +129,11 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     /** The group, to be looked at and changed. */
     public MemberGroup members() {
         return members;
+    }
+
+    /** Completes on a network thread if the leader lacks committed entries; this member then refuses all requests. */
+    public CompletionStage<CommittedLogGuard.Conflict> conflict() {
+        return conflict;
     }
 
     /** The port of Raft. */

@@ -28,6 +28,7 @@ public final class ClusterService extends ClusterServiceBase {
     private final ManagerControl control;
     private final MemberControl members;
     private final ChannelCache channels;
+    private final ManagerLosses losses;
 
     /**
      * Creates the service.
@@ -47,6 +48,7 @@ public final class ClusterService extends ClusterServiceBase {
         this.control = control;
         this.members = members;
         this.channels = channels;
+        this.losses = new ManagerLosses(identity, channels);
     }
 
     @Override
@@ -54,6 +56,7 @@ public final class ClusterService extends ClusterServiceBase {
         return control.status()
                 .thenCompose(members::complete)
                 .thenCompose(control::withManagerReports)
+                .thenCompose(losses::complete)
                 .thenCompose(own -> own.getComplete() || request.getLocal() ? known(own) : ask(own));
     }
 

@@ -48,6 +48,7 @@ final class ClusterChecks {
     static List<DoctorFinding> of(
             ClusterView view, List<ServerSuspicion> suspicions, Map<String, ProcessIdentity> managers) {
         ClusterChecks checks = new ClusterChecks(view, suspicions, managers);
+        checks.found.addAll(RestoreChecks.of(view));
         checks.managers();
         checks.leaders();
         checks.replicas();

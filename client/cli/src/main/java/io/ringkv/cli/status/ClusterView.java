@@ -170,7 +170,7 @@ public final class ClusterView {
 
     /** The reasons why the cluster is not ready, most important first; empty if it is ready. */
     public List<String> problems() {
-        List<String> problems = new ArrayList<>();
+        List<String> problems = new ArrayList<>(ReportedLoss.problems(this));
         if (!status.getComplete()) {
             problems.add("no manager leader answers: reads and writes continue, but nothing is repaired");
         }

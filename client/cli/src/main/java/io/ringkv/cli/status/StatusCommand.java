@@ -115,6 +115,9 @@ public final class StatusCommand extends InspectCommand {
         document.put("healthy", problems.isEmpty());
         document.put("problems", problems);
         document.put("notices", view.status().getNoticesList());
+        document.put(
+                "losses",
+                ReportedLoss.of(view).stream().map(ReportedLoss::describe).toList());
         document.put("ringEpoch", view.status().getRingEpoch());
         document.put("replicationFactor", view.status().getReplicationFactor());
         new FeatureLevels(view).addTo(document);

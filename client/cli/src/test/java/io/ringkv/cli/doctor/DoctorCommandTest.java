@@ -7,6 +7,7 @@ import io.ringkv.cli.MemoryClient;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.ClusterViewTest;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.DataLoss;
 import io.ringkv.rpc.Disagreement;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.OperationStatus;
@@ -39,6 +40,41 @@ final class DoctorCommandTest {
 
         assertThat(run.exitCode()).as(run.out()).isZero();
         assertThat(run.out()).contains("replication", "ok").doesNotContain("WARNING", "FAILURE");
+    }
+
+    @Test
+    void failsWhileALossIsNotAcknowledged() {
+        DataLoss.Builder loss = DataLoss.newBuilder().setId("id").setDescription("see quarantine/x");
+        client.status = with(status -> {
+            status.getManagersBuilder(0).addLosses(loss.build());
+            status.getServersBuilder(0).getVitalsBuilder().addLosses(loss.setShard(4));
+        });
+
+        CommandRun doctor = CommandRun.of(client, "doctor");
+        CommandRun status = CommandRun.of(client, "status");
+
+        assertThat(doctor.exitCode()).isEqualTo(8);
+        assertThat(doctor.out()).contains("the managers' log on m1, shard 4 on s1", "ringkv recover acknowledge");
+        assertThat(status.exitCode()).isEqualTo(8);
+        assertThat(status.out()).contains("DATA LOSS in shard 4 on s1: see quarantine/x", "2 losses");
+    }
+
+    @Test
+    void failsWhileTheManagersAreOlderThanTheServers() {
+        client.status = with(status -> status.setManagerBehind(true));
+
+        assertThat(CommandRun.of(client, "doctor").out()).containsPattern("manager log +FAILURE");
+        assertThat(CommandRun.of(client, "status").exitCode()).isEqualTo(8);
+    }
+
+    @Test
+    void acknowledgesNothingWithoutAManagerLeader() {
+        client.status = with(status -> status.setComplete(false));
+
+        assertThat(CommandRun.of(client, "recover", "acknowledge").err()).contains("MANAGER_UNAVAILABLE");
+        assertThat(CommandRun.of(client, "recover", "acknowledge", "--shard", "0")
+                        .exitCode())
+                .isEqualTo(2);
     }
 
     @Test

@@ -276,7 +276,12 @@ public enum ErrorCode {
             "Report it; the replica is rebuilt from the others."),
     DATA_DIRECTORY_UNREADABLE(
             1105, IO, "The data directory cannot be used.", "Check its path, owner and permissions, and the disk."),
-    DISK_FAILED(1106, IO, "A disk write or fsync failed.", "Check the disk before restarting.");
+    DISK_FAILED(1106, IO, "A disk write or fsync failed.", "Check the disk before restarting."),
+    DATA_DIRECTORY_LOST(
+            1140,
+            IO,
+            "The data directory was deleted, moved or replaced while the process was running.",
+            "Stop a process before you change its directory.");
 
     private static final Map<Integer, ErrorCode> BY_NUMBER =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(ErrorCode::number, Function.identity()));

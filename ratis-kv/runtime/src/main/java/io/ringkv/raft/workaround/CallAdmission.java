@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>It rejects appends and heartbeats for a group that is being opened. Ratis would queue them and then fail each
  *       with a logged error (Ratis: {@code RaftServerProxy#appendEntriesAsync}), while a leader that gets no reply
  *       sends one more for each write. A leader that is rejected backs off.
+ *   <li>It rejects all messages for a group whose leader contradicts its committed log (see {@link CommittedLogGuard}).
  * </ul>
  */
 final class CallAdmission {
@@ -37,32 +38,36 @@ final class CallAdmission {
     /** Why the call ends with this message; null if it does not. */
     @Nullable
     String refusalOf(Object message) {
-        if (isForAnother(message)) {
+        RaftRpcRequestProto header = headerOf(message);
+        if (header == null) {
+            return null;
+        }
+        if (!header.getReplyId().equals(self)) {
             return "the request is addressed to another member";
         }
-        InterceptedGroup tracked = !metOpenGroup && message instanceof AppendEntriesRequestProto request
-                ? groups.apply(request.getServerRequest())
-                : null;
+        InterceptedGroup tracked = groups.apply(header);
         if (tracked == null) {
             return null;
         }
-        metOpenGroup = tracked.member.isOpen();
-        return metOpenGroup ? null : "the group is not open";
+        if (!metOpenGroup && message instanceof AppendEntriesRequestProto) {
+            metOpenGroup = tracked.member.isOpen();
+            if (!metOpenGroup) {
+                return "the group is not open";
+            }
+        }
+        return tracked.guard.refusalOf(message);
     }
 
-    private boolean isForAnother(Object message) {
-        RaftRpcRequestProto header;
+    private static @Nullable RaftRpcRequestProto headerOf(Object message) {
         if (message instanceof AppendEntriesRequestProto request) {
-            header = request.getServerRequest();
-        } else if (message instanceof InstallSnapshotRequestProto request) {
-            header = request.getServerRequest();
-        } else if (message instanceof RequestVoteRequestProto request) {
-            header = request.getServerRequest();
-        } else if (message instanceof StartLeaderElectionRequestProto request) {
-            header = request.getServerRequest();
-        } else {
-            return false;
+            return request.getServerRequest();
         }
-        return !header.getReplyId().equals(self);
+        if (message instanceof InstallSnapshotRequestProto request) {
+            return request.getServerRequest();
+        }
+        if (message instanceof RequestVoteRequestProto request) {
+            return request.getServerRequest();
+        }
+        return message instanceof StartLeaderElectionRequestProto request ? request.getServerRequest() : null;
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.storage.AckStateFile;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -37,6 +38,7 @@ final class InterceptedGroup {
 
     final AckStateFile file;
     final RaftRpcInterceptor.Member member;
+    final CommittedLogGuard guard;
     /** Whether the member had only the list of initial voters when the group was opened. */
     final boolean isBeginning;
     /** The log was seen to reach so far. */
@@ -53,6 +55,7 @@ final class InterceptedGroup {
     InterceptedGroup(AckStateFile file, RaftRpcInterceptor.Member member, boolean isBeginning) {
         this.file = file;
         this.member = member;
+        this.guard = new CommittedLogGuard(member, () -> file.ackState().committed(), NanoClock.system());
         this.isBeginning = isBeginning;
     }
 

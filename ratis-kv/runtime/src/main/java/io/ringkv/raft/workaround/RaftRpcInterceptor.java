@@ -81,6 +81,13 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
 
         /** Called for each message of a leader. Must be short. */
         void onLeaderContact();
+
+        /** The committed part of its log; null while it is being opened, or closed. */
+        @Nullable
+        CommittedLog committedLog();
+
+        /** The leader contradicts the committed log; the group must be closed. Called repeatedly. Must be short. */
+        void onConflict(CommittedLogGuard.Conflict conflict);
     }
 
     private final ByteString self;

@@ -26,6 +26,7 @@ import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.MethodDescriptor;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
 import org.apache.ratis.thirdparty.io.grpc.Status;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -219,6 +220,14 @@ class RaftRpcInterceptorTest {
 
         @Override
         public void onLeaderContact() {}
+
+        @Override
+        public @Nullable CommittedLog committedLog() {
+            return null;
+        }
+
+        @Override
+        public void onConflict(CommittedLogGuard.Conflict conflict) {}
     }
 
     private static RequestVoteReplyProto reply(long term, long index) {

@@ -74,7 +74,7 @@ final class ServerReports {
                 .setVersion(identity.version())
                 .setStopping(stopping)
                 .addAllPeers(peers.get())
-                .setVitals(vitals.report())
+                .setVitals(vitals.report().toBuilder().addAllLosses(host.losses()))
                 .build();
     }
 

@@ -16,11 +16,13 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
+import io.ringkv.process.DirectoryWatch;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.RunFile;
 import io.ringkv.process.Threads;
 import io.ringkv.process.rpc.Listener;
+import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
@@ -160,6 +162,7 @@ public final class ServerProcess implements AutoCloseable {
 
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
+        new DirectoryWatch(directory.path()).start(timer, this::fail);
         ChannelCache channels = closing.add(new ChannelCache(loops, CHANNELS_MAX));
         ProvenFreshness freshness =
                 new ProvenFreshness(host, barrier, new GrpcLeaderRevisionClient(maps, channels), clock);
@@ -172,7 +175,11 @@ public final class ServerProcess implements AutoCloseable {
         closing.add(RunFile.write(directory.path(), "server", identity.id().toString(), addresses));
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
-        clientListener.serve(kv.bind(), clusterService.bindService(), new AdminRelay(agent, channels).bindService());
+        clientListener.serve(
+                kv.bind(),
+                clusterService.bindService(),
+                new AdminRelay(agent, channels).bindService(),
+                new LossService(host.lossReports(), timer).bindService());
         agent.start();
     }
 

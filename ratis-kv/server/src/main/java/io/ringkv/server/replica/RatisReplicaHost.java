@@ -7,11 +7,13 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.file.DurableFiles;
+import io.ringkv.process.LossReports;
 import io.ringkv.raft.LeadershipHandover;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.LogCacheLimit;
+import io.ringkv.rpc.DataLoss;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.replica.instruction.CreateAction;
@@ -77,6 +79,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final InstructionFailures failures;
     private final InstructionDispatcher dispatcher;
     private final RaftNode node;
+    private final LossReports losses;
     private final LogCacheLimit logCaches;
     private final AtomicBoolean closed = new AtomicBoolean();
     private boolean raftReportedDead;
@@ -95,6 +98,7 @@ public final class RatisReplicaHost implements ReplicaHost {
         this.config = config;
         this.paths = paths;
         this.ledger = ledger;
+        losses = LossReports.open(paths.data());
         ReplicaMetrics metrics = new ReplicaMetrics(meters);
         ReplicaRestart restart = new ReplicaRestart(paths, ledger, config.self());
         List<LedgerEntry> members = restart.run(bootId);
@@ -110,6 +114,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                 new InstructionDispatcher(ledger, actions(opener, entries, steps), failures, metrics, this::execute);
         node = RaftNode.start(config.self().value(), settings(config, paths), opener::machineOf);
         opener.use(node);
+        node.onConflict(new ConflictingReplicas(replicas, ledger, paths, opener, losses, this::execute)::onConflict);
         metrics.watch(node);
         logCaches = node.limitLogCaches(config.memory().logCacheBytes());
         if (replicaCount() > config.memory().replicasMax()) {
@@ -224,6 +229,16 @@ public final class RatisReplicaHost implements ReplicaHost {
     /** The Raft server of all replicas. */
     public RaftNode node() {
         return node;
+    }
+
+    /** The losses of committed entries that this server has found. */
+    public LossReports lossReports() {
+        return losses;
+    }
+
+    @Override
+    public List<DataLoss> losses() {
+        return losses.list();
     }
 
     /** The port that other servers reach this one's Raft on. */

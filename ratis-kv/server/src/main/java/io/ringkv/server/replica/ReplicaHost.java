@@ -2,6 +2,7 @@ package io.ringkv.server.replica;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.rpc.DataLoss;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
 import java.util.List;
@@ -31,6 +32,11 @@ public interface ReplicaHost extends AutoCloseable {
 
     /** The current report of every replica in the ledger, ordered by shard. */
     List<ReplicaReport> reports();
+
+    /** The losses of committed entries that no operator has acknowledged yet. */
+    default List<DataLoss> losses() {
+        return List.of();
+    }
 
     /** Highest manager term ever accepted, from the ledger. */
     long managerTerm();

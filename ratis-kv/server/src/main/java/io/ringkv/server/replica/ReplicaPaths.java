@@ -101,15 +101,20 @@ public record ReplicaPaths(Path data) {
         return leftovers;
     }
 
-    /** Moves a group's directory to the quarantine, durably, and deletes its store. */
-    public void moveToQuarantine(GroupId group) throws IOException {
+    /** The unused path in the quarantine that a group's directory is moved to next. */
+    Path nextQuarantined(GroupId group) {
         Path target = quarantine().resolve(group.toString());
         for (int number = 2; Files.exists(target); number++) {
             target = quarantine().resolve(group + "." + number);
         }
+        return target;
+    }
+
+    /** Moves a group's directory to the quarantine, durably, and deletes its store. */
+    public void moveToQuarantine(GroupId group) throws IOException {
         Path directory = raft().resolve(group.toString());
         if (Files.exists(directory)) {
-            DurableFiles.move(directory, target);
+            DurableFiles.move(directory, nextQuarantined(group));
         }
         DurableFiles.deleteTree(store(group));
     }

@@ -94,6 +94,7 @@ public final class StatusReport {
         if (controller != null) {
             status.setObservedMillis(controller.observedMillis())
                     .addAllNotices(controller.notices())
+                    .setManagerBehind(controller.isLastinglyBehind())
                     .addAllDisagreements(controller.consistencyChecker().disagreements());
         }
         return status.build();

@@ -1,0 +1,38 @@
+package io.ringkv.cli.doctor;
+
+import io.ringkv.cli.status.ClusterView;
+import io.ringkv.cli.status.ReportedLoss;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Checks for the damage that a restore of only some data directories does. Pure. */
+final class RestoreChecks {
+    private RestoreChecks() {}
+
+    static List<DoctorFinding> of(ClusterView view) {
+        List<DoctorFinding> found = new ArrayList<>();
+        List<ReportedLoss> losses = ReportedLoss.of(view);
+        if (!losses.isEmpty()) {
+            found.add(DoctorFinding.failure(
+                    "data loss",
+                    "committed entries are missing: "
+                            + ClusterChecks.named(
+                                    losses.stream().map(ReportedLoss::place).toList()),
+                    "Acknowledged changes may be gone, because a process was started from an older copy of its data"
+                            + " directory. The cluster continues without them.",
+                    "ringkv status names the logs that are kept in quarantine/. Save what you need from them (see"
+                            + " docs/restoring.md), then run ringkv recover acknowledge."));
+        } else if (view.status().getComplete()) {
+            found.add(DoctorFinding.ok("data loss", "no process reports that committed entries are missing"));
+        }
+        if (view.status().getManagerBehind()) {
+            found.add(DoctorFinding.failure(
+                    "manager log",
+                    "it ends at ring epoch " + view.status().getRingEpoch() + ", but servers have seen a later one",
+                    "Reads and writes continue, but replicas are not repaired or moved, and servers cannot register.",
+                    "Start the managers from their newest data directories. If those are gone, see"
+                            + " docs/restoring.md."));
+        }
+        return found;
+    }
+}
