@@ -15,6 +15,7 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -197,6 +198,11 @@ class CommittedLogGuardTest {
         @Override
         public long flushed() {
             return -1;
+        }
+
+        @Override
+        public boolean hasConfigurationAfter(TermIndex entry) {
+            return false;
         }
 
         @Override
