@@ -8,6 +8,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.Request;
+import io.ringkv.rpc.ResolveOp;
 import io.ringkv.server.shard.SessionIds;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -45,8 +46,10 @@ class SessionOwnershipTest {
     @EnumSource(names = {"OPERATION_TYPE_PUT", "OPERATION_TYPE_CLOSE", "OPERATION_TYPE_RESOLVE"})
     void identifiesAClientOfTheFirstReleaseByItsHello(OperationType type) {
         Request.Builder request = put().setType(type);
-        if (type != OperationType.OPERATION_TYPE_PUT) {
+        if (type == OperationType.OPERATION_TYPE_CLOSE) {
             request.clearBody();
+        } else if (type == OperationType.OPERATION_TYPE_RESOLVE) {
+            request.setBody(ResolveOp.newBuilder().setSequence(1).build().toByteString());
         }
         TestStream stream = frontend.stream();
 
