@@ -35,6 +35,7 @@ import io.ringkv.cli.status.ServerSuspicionCommand;
 import io.ringkv.cli.status.ShardListCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.security.Security;
 import java.time.Duration;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
@@ -45,7 +46,18 @@ public final class Main {
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
+        shortenNameCache();
         System.exit(commandLine(CliContext.ofProcess()).execute(args));
+    }
+
+    /**
+     * In Docker or Kubernetes a name comes and goes with its process, and the JVM would remember a result for 30 s and a
+     * failure for 10 s. It reads these properties before its first lookup.
+     */
+    private static void shortenNameCache() {
+        Security.setProperty("networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "5"));
+        Security.setProperty(
+                "networkaddress.cache.negative.ttl", System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
     }
 
     /** Builds the complete command tree for the given context. */

@@ -33,8 +33,17 @@ public final class Channels {
      * @param where the loops that run the channel: a whole group, or one loop if several channels must share a thread
      */
     public static ManagedChannel open(HostPort address, EventLoops loops, EventLoopGroup where) {
-        return NettyChannelBuilder.forAddress(address.host(), address.port())
-                .usePlaintext()
+        return open(address, loops, where, HostWatch.Lookup.SYSTEM);
+    }
+
+    @SuppressWarnings("deprecation") // the alternative to nameResolverFactory is a registry for the whole JVM
+    static ManagedChannel open(HostPort address, EventLoops loops, EventLoopGroup where, HostWatch.Lookup lookup) {
+        NettyChannelBuilder builder = NettyChannelBuilder.forAddress(address.host(), address.port());
+        if (HostWatch.isName(address)) {
+            HostNameResolver resolver = new HostNameResolver(address, lookup, where.next());
+            builder.nameResolverFactory(resolver).intercept(resolver);
+        }
+        return builder.usePlaintext()
                 .directExecutor()
                 .disableRetry()
                 // A proxy configured for the JVM is meant for the web.

@@ -10,6 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A network address, written as {@code localhost:7400}, {@code 10.0.0.1:7400} or {@code [::1]:7400}.
@@ -66,6 +67,15 @@ public record HostPort(String host, int port) {
             return new HostPort(host, Integer.parseInt(port));
         } catch (IllegalArgumentException e) {
             throw invalid(text, "has an invalid part: " + e.getMessage());
+        }
+    }
+
+    /** Parses the text form; null if it is not valid. */
+    public static @Nullable HostPort parseOrNull(String text) {
+        try {
+            return parse(text);
+        } catch (RingKvException invalid) {
+            return null;
         }
     }
 

@@ -1,0 +1,90 @@
+package io.ringkv.rpc.support;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.Awaiting;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class HostWatchTest {
+    private final Map<String, String> names = new ConcurrentHashMap<>();
+    private final List<List<String>> reports = new CopyOnWriteArrayList<>();
+    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
+    private volatile @Nullable HostPort peer = new HostPort("s1.test", 1);
+    private final HostWatch watch = new HostWatch(() -> peer, this::lookUp, Runnable::run, timer, this::record);
+
+    @AfterEach
+    void stop() {
+        watch.close();
+        timer.shutdownNow();
+    }
+
+    @Test
+    void reportsAnUnknownNameOnceAndThenItsAddress() {
+        watch.refresh();
+        watch.refresh();
+        names.put("s1.test", "127.0.0.5");
+        watch.refresh();
+        watch.refresh();
+
+        assertThat(reports).containsExactly(List.of(), List.of("127.0.0.5:1"));
+    }
+
+    @Test
+    void keepsTheAddressWhenALookupFails() {
+        names.put("s1.test", "127.0.0.5");
+        watch.refresh();
+        names.clear();
+        watch.refresh();
+
+        assertThat(reports).containsExactly(List.of("127.0.0.5:1"));
+    }
+
+    @Test
+    void followsANameUnaskedAndDropsTheOldConnectionFirst() {
+        names.put("s1.test", "127.0.0.5");
+        watch.refresh();
+        names.put("s1.test", "127.0.0.6");
+
+        Awaiting.until("the new address", () -> reports.size() == 3);
+        assertThat(reports).containsExactly(List.of("127.0.0.5:1"), List.of(), List.of("127.0.0.6:1"));
+    }
+
+    @Test
+    void forgetsTheAddressOfAPeerThatHasMovedToAnUnknownNameOrMustNotBeContacted() {
+        names.put("s1.test", "127.0.0.5");
+        watch.refresh();
+        peer = new HostPort("elsewhere.test", 1);
+        watch.refresh();
+        peer = new HostPort("s1.test", 2);
+        watch.refresh();
+        peer = null;
+        watch.refresh();
+
+        assertThat(reports).containsExactly(List.of("127.0.0.5:1"), List.of(), List.of("127.0.0.5:2"), List.of());
+    }
+
+    private InetAddress[] lookUp(String host) throws UnknownHostException {
+        String ip = names.get(host);
+        if (ip == null) {
+            throw new UnknownHostException(host);
+        }
+        return InetAddress.getAllByName(ip);
+    }
+
+    private void record(List<InetSocketAddress> found) {
+        reports.add(found.stream()
+                .map(address -> address.getAddress().getHostAddress() + ":" + address.getPort())
+                .toList());
+    }
+}
