@@ -17,7 +17,7 @@
 
 # Client addresses of any managers or servers of an existing cluster, which this manager joins as a
 # standby. It becomes a member when a member is down or an operator adds it. If empty, the manager
-# waits for cluster bootstrap.
+# waits for cluster bootstrap. A member uses these addresses to find managers that have moved.
 # Value: a comma-separated list of: text
 # Environment: RINGKV_JOIN
 #join: ""
@@ -28,8 +28,8 @@
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
 
-# Host at which servers, clients and other managers reach this manager. Cannot be changed once the
-# cluster exists. If empty, listen-host is used.
+# Host at which servers, clients and other managers reach this manager. If empty, listen-host is
+# used.
 # Value: text
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""

@@ -26,8 +26,7 @@
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
 
-# Host at which clients and other servers reach this server. Cannot be changed after the server has
-# joined. If empty, listen-host is used.
+# Host at which clients and other servers reach this server. If empty, listen-host is used.
 # Value: text
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""

@@ -1,7 +1,5 @@
 package io.ringkv.process;
 
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.support.HostPort;
 import org.jspecify.annotations.Nullable;
 
@@ -23,35 +21,30 @@ public record Ports(int client, int peer, int raft) {
     }
 
     /**
-     * Returns these ports, with each 0 replaced by the port that the process has registered in the cluster.
+     * Returns these ports, with each 0 replaced by the port that the process had on the same host.
      *
      * @param host the configured advertised host
-     * @param who the name of the process in messages, such as {@code Server s1}
-     * @param known the registered addresses; null if the process has not joined yet
-     * @param advice an alternative to configuring the old address, appended to the advice
-     * @throws RingKvException {@code ADDRESS_CHANGED} if the configured addresses differ from the registered ones.
-     *     Ratis compares members by id only and would keep sending to the old address
+     * @param former the addresses under which the cluster knows the process; null if it has not joined yet
      */
-    public Ports keeping(String host, String who, @Nullable ProcessAddresses known, String advice) {
-        if (known == null) {
-            return this;
-        }
-        return new Ports(
-                keep("client", host, client, who, known.client(), advice),
-                keep("peer", host, peer, who, known.peer(), advice),
-                keep("Raft", host, raft, who, known.raft(), advice));
+    public Ports keeping(String host, @Nullable ProcessAddresses former) {
+        return former == null
+                ? this
+                : new Ports(
+                        keep(host, client, former.client()),
+                        keep(host, peer, former.peer()),
+                        keep(host, raft, former.raft()));
     }
 
-    private static int keep(String kind, String host, int port, String who, String address, String advice) {
-        HostPort known = HostPort.parse(address);
-        if (!known.host().equals(host) || (port != 0 && port != known.port())) {
-            throw RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
-                    .sentence(who + " is registered with the " + kind + " address " + known
-                            + " but is now configured with " + new HostPort(host, port))
-                    .reason("Other processes reach it at the addresses with which it joined")
-                    .advice("Configure the old address" + advice)
-                    .build();
-        }
-        return known.port();
+    private static int keep(String host, int port, String address) {
+        HostPort former = HostPort.parse(address);
+        return port == 0 && former.host().equals(host) ? former.port() : port;
+    }
+
+    /** The addresses of these ports on a host. */
+    public ProcessAddresses on(String host) {
+        return new ProcessAddresses(
+                new HostPort(host, client).toString(),
+                new HostPort(host, peer).toString(),
+                new HostPort(host, raft).toString());
     }
 }

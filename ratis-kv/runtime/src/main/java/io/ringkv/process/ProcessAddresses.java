@@ -1,5 +1,7 @@
 package io.ringkv.process;
 
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ServerRecord;
 import java.util.Objects;
 
 /**
@@ -16,5 +18,20 @@ public record ProcessAddresses(String client, String peer, String raft) {
         Objects.requireNonNull(client, "client");
         Objects.requireNonNull(peer, "peer");
         Objects.requireNonNull(raft, "raft");
+    }
+
+    /** The addresses in a server's record. */
+    public static ProcessAddresses of(ServerRecord server) {
+        return new ProcessAddresses(server.clientAddress(), server.peerAddress(), server.raftAddress());
+    }
+
+    /** The addresses in a manager's record. */
+    public static ProcessAddresses of(ManagerRecord manager) {
+        return new ProcessAddresses(manager.clientAddress(), manager.peerAddress(), manager.raftAddress());
+    }
+
+    /** Returns the manager's record with these addresses. */
+    public ManagerRecord applyTo(ManagerRecord manager) {
+        return new ManagerRecord(manager.id(), manager.label(), client, peer, raft);
     }
 }

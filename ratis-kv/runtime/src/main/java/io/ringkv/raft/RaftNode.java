@@ -15,10 +15,12 @@ import io.ringkv.raft.storage.RaftMetaFile;
 import io.ringkv.raft.workaround.CommittedLog;
 import io.ringkv.raft.workaround.CommittedLogGuard;
 import io.ringkv.raft.workaround.LogCacheLimit;
+import io.ringkv.raft.workaround.MemberAddresses;
 import io.ringkv.raft.workaround.PacedGrpc;
 import io.ringkv.raft.workaround.RaftPort;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.RaftWatchdog;
+import io.ringkv.rpc.support.HostWatch;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -68,6 +70,7 @@ public final class RaftNode implements AutoCloseable {
     private final TransferRate rate;
     private final RaftRpcInterceptor interceptor;
     private final Replicator replicator;
+    private final MemberAddresses addresses;
     private final RaftSettingsView settings;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
@@ -82,16 +85,19 @@ public final class RaftNode implements AutoCloseable {
             RatisSettings settings,
             TransferRate rate,
             RaftRpcInterceptor interceptor,
-            Replicator replicator) {
+            Replicator replicator,
+            MemberAddresses addresses) {
         this.server = server;
         this.rate = rate;
         this.interceptor = interceptor;
         this.replicator = replicator;
+        this.addresses = addresses;
         this.settings = new RaftSettingsView(settings.storageDirectory(), settings.proposalByteLimit());
         this.watchdog = new RaftWatchdog(
                 RaftIds.member(server.getId()),
                 divisions.values(),
                 server.getServerRpc(),
+                addresses,
                 replicator,
                 settings.electionTimeoutMaxMillis(),
                 RaftWatchdog.DISK_TIMEOUT_MILLIS);
@@ -107,6 +113,12 @@ public final class RaftNode implements AutoCloseable {
      */
     public static RaftNode start(long id, RatisSettings settings, Function<GroupId, LogStateMachine> machines)
             throws IOException {
+        return start(id, settings, machines, HostWatch.Lookup.SYSTEM);
+    }
+
+    static RaftNode start(
+            long id, RatisSettings settings, Function<GroupId, LogStateMachine> machines, HostWatch.Lookup names)
+            throws IOException {
         takeExitFromRatis();
         checkPortFree(settings.host(), settings.port());
         RaftProperties properties = settings.toProperties();
@@ -117,10 +129,11 @@ public final class RaftNode implements AutoCloseable {
         RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
         RaftPort port = new RaftPort(new IncomingSnapshots(settings.storageDirectory()), interceptor);
         Replicator replicator = new Replicator(settings.electionTimeoutMinMillis());
+        MemberAddresses addresses = new MemberAddresses(names);
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))
                 .setProperties(properties)
-                .setParameters(PacedGrpc.parameters(rate, port, replicator))
+                .setParameters(PacedGrpc.parameters(rate, port, replicator, addresses))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setStateMachineRegistry(group -> {
                     LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));
@@ -140,7 +153,8 @@ public final class RaftNode implements AutoCloseable {
         properties.set(
                 RaftServerConfigKeys.STORAGE_DIR_KEY,
                 settings.storageDirectory().toString());
-        return new RaftNode(server, settings, rate, interceptor, replicator);
+        addresses.install(server.getServerRpc());
+        return new RaftNode(server, settings, rate, interceptor, replicator, addresses);
     }
 
     /**
@@ -188,6 +202,11 @@ public final class RaftNode implements AutoCloseable {
     /** Whether the server runs; false indefinitely once it has been closed, by us or by Ratis itself. */
     public boolean isRunning() {
         return server.getLifeCycleState() == LifeCycle.State.RUNNING;
+    }
+
+    /** Where the other members are, which the owner of this node keeps up to date. */
+    public MemberAddresses addresses() {
+        return addresses;
     }
 
     /** The leader's side of the replication streams, which the owner of this node may start. */
@@ -416,6 +435,7 @@ public final class RaftNode implements AutoCloseable {
             throw new RingKvException(ErrorCode.INTERNAL, "The Raft server did not shut down cleanly.", e);
         } finally {
             replicator.close();
+            addresses.close();
         }
         divisions.clear();
         interceptor.releaseAll();

@@ -1,10 +1,7 @@
 package io.ringkv.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import org.junit.jupiter.api.Test;
 
 class PortsTest {
@@ -19,25 +16,14 @@ class PortsTest {
 
     @Test
     void anyFreePortsStayTheSameOnceOthersKnowThem() {
-        assertThat(Ports.ANY.keeping("h", "Server s1", null, "")).isEqualTo(Ports.ANY);
-        assertThat(Ports.ANY.keeping("h", "Server s1", KNOWN, "")).isEqualTo(new Ports(7_400, 7_401, 7_402));
-        assertThat(new Ports(0, 7_401, 0).keeping("h", "Server s1", KNOWN, "")).isEqualTo(Ports.from(7_400));
+        assertThat(Ports.ANY.keeping("h", null)).isEqualTo(Ports.ANY);
+        assertThat(Ports.ANY.keeping("h", KNOWN).on("h")).isEqualTo(KNOWN);
+        assertThat(new Ports(0, 7_401, 0).keeping("h", KNOWN)).isEqualTo(Ports.from(7_400));
     }
 
     @Test
-    void aChangedAddressIsRefusedAndSaysWhatToDo() {
-        for (Ports changed :
-                new Ports[] {new Ports(1, 7_401, 7_402), new Ports(7_400, 1, 7_402), new Ports(7_400, 7_401, 1)}) {
-            assertThatThrownBy(() -> changed.keeping("h", "Server s1", KNOWN, ", or start a new server"))
-                    .isInstanceOfSatisfying(
-                            RingKvException.class,
-                            failure -> assertThat(failure.code()).isEqualTo(ErrorCode.ADDRESS_CHANGED))
-                    .hasMessageContaining("Server s1 is registered with the")
-                    .hasMessageContaining("configured with h:1")
-                    .hasMessageContaining("Configure the old address, or start a new server");
-        }
-        assertThatThrownBy(() -> Ports.ANY.keeping("elsewhere", "Server s1", KNOWN, ""))
-                .hasMessageContaining("h:7400")
-                .hasMessageContaining("elsewhere:0");
+    void configuredPortsAndAnotherHostOverrideTheFormerPorts() {
+        assertThat(new Ports(1, 0, 3).keeping("h", KNOWN)).isEqualTo(new Ports(1, 7_401, 3));
+        assertThat(Ports.ANY.keeping("elsewhere", KNOWN)).isEqualTo(Ports.ANY);
     }
 }

@@ -7,6 +7,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.rpc.support.HostWatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -44,6 +45,8 @@ public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
     private volatile @Nullable ListMachine newestMachine;
     public SnapshotSchedule schedule = SnapshotSchedule.DEFAULT;
     public UnaryOperator<RatisSettings> tuning = settings -> settings;
+
+    HostWatch.Lookup names = HostWatch.Lookup.SYSTEM;
 
     @Override
     public void beforeEach(ExtensionContext test) throws IOException {
@@ -84,7 +87,8 @@ public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
                         ports.computeIfAbsent(id, first -> NEXT_PORT.getAndIncrement()))
                 .withElectionTimeoutMillis(600, 900)
                 .withFreeSpaceMinBytes(0);
-        RaftNode node = RaftNode.start(id, tuning.apply(settings), group -> newMachine(raft.resolve(group.toString())));
+        RaftNode node =
+                RaftNode.start(id, tuning.apply(settings), group -> newMachine(raft.resolve(group.toString())), names);
         nodes.put(id, node);
         return node;
     }
@@ -98,6 +102,11 @@ public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
     /** The one made last, which may belong to a group that could not be opened. */
     public ListMachine newestMachine() {
         return Objects.requireNonNull(newestMachine, "machine");
+    }
+
+    /** The next start of a member is at a new port. */
+    void forgetPort(long id) {
+        ports.remove(id);
     }
 
     /** The next start of a member is at the address of another one, which does not run. */

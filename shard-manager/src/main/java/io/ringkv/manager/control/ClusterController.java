@@ -3,12 +3,14 @@ package io.ringkv.manager.control;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.control.admin.StateQueries;
 import io.ringkv.manager.control.health.CatchUpTracker;
 import io.ringkv.manager.control.health.FailedReplicas;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.control.health.MaintenanceClock;
+import io.ringkv.manager.control.health.ServerMoves;
 import io.ringkv.manager.control.health.ServerStateController;
 import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.control.health.SuspicionTracker;
@@ -66,6 +68,7 @@ public final class ClusterController {
     private final Supplier<GroupId> groups;
 
     private final HeartbeatCache heartbeats = new HeartbeatCache();
+    private final ServerMoves moves = new ServerMoves();
     private final ShardObserver observer;
     private final ServerStateController watch;
     private final LivenessDetector detector;
@@ -223,6 +226,20 @@ public final class ClusterController {
     /** Notes a ring epoch that a server has seen. */
     void ringEpochSeen(long ringEpoch) {
         heartbeats.ringEpochSeen(ringEpoch);
+    }
+
+    /** Throws unless the process with this boot id may change the server's addresses; see {@link ServerMoves}. */
+    void checkMove(ServerRecord server, long bootId) {
+        boolean mayBeAlive =
+                detector.judge(server.id()) == Liveness.HEARD || suspicions().isOnlyCutOff(server.id());
+        moves.check(server, bootId, heartbeats.latest(server.id()), mayBeAlive);
+    }
+
+    /** Whether it is acting, and servers have had the time to show that its log is out of date. */
+    boolean isActingForCertain() {
+        return isActing()
+                && (heartbeats.ringEpochSeen() > 0
+                        || nowMillis >= settings.liveness().suspectMillis());
     }
 
     /** Takes in a heartbeat of a registered server. */

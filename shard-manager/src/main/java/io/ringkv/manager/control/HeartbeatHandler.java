@@ -5,6 +5,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
@@ -14,6 +15,7 @@ import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
@@ -68,6 +70,13 @@ final class HeartbeatHandler {
             }
             RegisterServer command =
                     StateMessages.registration(request.getServer(), request.getVersion(), request.getLevelHighest());
+            RegisteredServer known = state.servers().get(command.server());
+            if (known != null && known.isPresent() && !command.addresses().hasSameFixedAddressesAs(known.record())) {
+                controller.checkMove(known.record(), request.getBootId());
+                if (state.level() < ServerAddresses.CHANGEABLE_FROM_LEVEL) {
+                    return refuseMove(reply, command, known.record());
+                }
+            }
             return proposer.propose(command, 0)
                     .handle((applied, failure) -> registered(reply, command.server(), applied, failure));
         } catch (RingKvException e) {
@@ -76,6 +85,23 @@ final class HeartbeatHandler {
             return done(reply.setRefusal(FailureStatus.toMessage(
                     new RingKvException(ErrorCode.INVALID_ARGUMENT, "The registration is not valid", e))));
         }
+    }
+
+    /** Registers the server's release under its old addresses, so that the cluster can be upgraded without it. */
+    private CompletionStage<RegisterReply> refuseMove(
+            RegisterReply.Builder reply, RegisterServer wanted, ServerRecord known) {
+        RingKvException refusal = RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
+                .sentence("Server " + known.label() + " is registered at " + known.clientAddress()
+                        + " but now advertises " + wanted.addresses().client())
+                .reason("Addresses can change only from feature level " + ServerAddresses.CHANGEABLE_FROM_LEVEL)
+                .advice("Run ringkv cluster upgrade and start the server again, or restore its old address")
+                .build();
+        RegisterServer inPlace = new RegisterServer(
+                known.id(), "", ServerAddresses.of(known), known.zone(), wanted.version(), wanted.levelHighest());
+        return proposer.propose(inPlace, 0)
+                .handle((applied, failure) -> failure == null
+                        ? reply.setRefusal(FailureStatus.toMessage(refusal)).build()
+                        : registered(reply, known.id(), null, failure));
     }
 
     private static CompletionStage<RegisterReply> done(RegisterReply.Builder reply) {

@@ -15,9 +15,13 @@ import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.Refusal;
+import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.CreateCluster;
+import io.ringkv.manager.state.command.RegisterStandby;
 import io.ringkv.process.Threads;
+import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.AttendReply;
@@ -32,6 +36,7 @@ import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.RegisterRequest;
 import io.ringkv.rpc.support.FailureStatus;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -60,6 +65,7 @@ public final class ManagerControl {
     private final ControlSettings settings;
     private final ClusterLog log;
     private final ShardMapPublisher maps;
+    private final ManagerAddressBook addresses;
     private final Supplier<GroupId> groups;
     private final InstantSource wallClock;
     private final NanoClock clock;
@@ -92,6 +98,7 @@ public final class ManagerControl {
             ControlSettings settings,
             ClusterLog log,
             ShardMapPublisher maps,
+            ManagerAddressBook addresses,
             Supplier<GroupId> groups,
             InstantSource wallClock,
             NanoClock clock,
@@ -100,6 +107,7 @@ public final class ManagerControl {
         this.settings = Objects.requireNonNull(settings, "settings");
         this.log = Objects.requireNonNull(log, "log");
         this.maps = Objects.requireNonNull(maps, "maps");
+        this.addresses = Objects.requireNonNull(addresses, "addresses");
         this.groups = Objects.requireNonNull(groups, "groups");
         this.wallClock = Objects.requireNonNull(wallClock, "wallClock");
         this.clock = Objects.requireNonNull(clock, "clock");
@@ -201,6 +209,11 @@ public final class ManagerControl {
 
     /** The leader, as far as this member knows. Any thread. */
     public @Nullable ManagerRecord leader() {
+        ManagerRecord leader = registeredLeader();
+        return leader == null ? null : addresses.current(leader);
+    }
+
+    private @Nullable ManagerRecord registeredLeader() {
         ManagerId leader = log.leadership().leader();
         if (leader == null) {
             return log.state().exists() ? null : elsewhere;
@@ -224,6 +237,29 @@ public final class ManagerControl {
     /** Whether this manager leads and has the cluster's latest log. Control thread only. */
     public boolean isActing() {
         return controller != null && controller.isActing();
+    }
+
+    /** The client addresses of the servers that send this leader no heartbeats. Control thread only. */
+    public List<String> silentServers() {
+        ClusterController leading = controller;
+        return log.state().servers().values().stream()
+                .filter(RegisteredServer::isPresent)
+                .filter(server -> leading != null
+                        && !leading.detector().isHeard(server.record().id()))
+                .map(server -> server.record().clientAddress())
+                .toList();
+    }
+
+    /**
+     * Proposes a member's new addresses. That raises the ring epoch, which could hide that this manager's log is out of
+     * date, so nothing happens before servers could have shown that. Control thread only.
+     */
+    public void proposeMove(ManagerRecord member) {
+        if (controller != null && controller.isActingForCertain()) {
+            ServerAddresses at =
+                    new ServerAddresses(member.clientAddress(), member.peerAddress(), member.raftAddress(), "");
+            CompletionStage<Applied> unused = propose(new RegisterStandby(member.id(), member.label(), at), 0);
+        }
     }
 
     /** Whether this manager leads, and no server has reached it for long. Control thread only. */

@@ -1,6 +1,5 @@
 package io.ringkv.manager.identity;
 
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.DurableFiles;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
@@ -37,7 +36,7 @@ public final class KnownAddresses {
         try {
             List<String> lines = Files.readAllLines(file, StandardCharsets.UTF_8).stream()
                     .map(String::strip)
-                    .filter(KnownAddresses::isAddress)
+                    .filter(line -> HostPort.parseOrNull(line) != null)
                     .limit(KEPT_MAX)
                     .toList();
             return new KnownAddresses(file, lines);
@@ -46,15 +45,6 @@ public final class KnownAddresses {
         } catch (IOException e) {
             LOG.warn("event=addresses-unreadable file={} reason=\"{}\"", file, e.getMessage());
             return new KnownAddresses(file, List.of());
-        }
-    }
-
-    private static boolean isAddress(String line) {
-        try {
-            HostPort unused = HostPort.parse(line);
-            return true;
-        } catch (RingKvException e) {
-            return false;
         }
     }
 

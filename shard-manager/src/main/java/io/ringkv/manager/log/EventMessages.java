@@ -31,6 +31,7 @@ import io.ringkv.manager.state.event.LeadersSettled;
 import io.ringkv.manager.state.event.LevelActivated;
 import io.ringkv.manager.state.event.LevelRaised;
 import io.ringkv.manager.state.event.MaintenanceSet;
+import io.ringkv.manager.state.event.ManagerMoved;
 import io.ringkv.manager.state.event.ManagersChanged;
 import io.ringkv.manager.state.event.OperationChanged;
 import io.ringkv.manager.state.event.OperationsPaused;
@@ -122,6 +123,7 @@ final class EventMessages {
             case STANDBY_REGISTERED ->
                 new StandbyRegistered(ShardMapMessages.fromMessage(
                         message.getStandbyRegistered().getManager()));
+            case MANAGER_MOVED -> new ManagerMoved(ShardMapMessages.fromMessage(message.getManagerMoved()));
             case STANDBY_FORGOTTEN ->
                 new StandbyForgotten(
                         IdMessages.managerId(message.getStandbyForgotten().getManagerId()));
@@ -270,6 +272,11 @@ final class EventMessages {
         public ManagerEvent.Builder standbyRegistered(StandbyRegistered event) {
             return message.setStandbyRegistered(
                     StandbyRegisteredEvent.newBuilder().setManager(ShardMapMessages.toMessage(event.standby())));
+        }
+
+        @Override
+        public ManagerEvent.Builder managerMoved(ManagerMoved event) {
+            return message.setManagerMoved(ShardMapMessages.toMessage(event.member()));
         }
 
         @Override

@@ -23,8 +23,8 @@ import java.util.function.Supplier;
  * @param label its display name; empty to be given one when the cluster is created
  * @param join client addresses of any processes of a cluster to join as a standby; empty to wait for a bootstrap
  * @param listenHost address to listen on
- * @param advertiseHost host under which others reach it; fixed once the cluster exists
- * @param ports to listen on; 0 for any free one, and for the former one after a restart
+ * @param advertiseHost host under which others reach it
+ * @param ports to listen on; 0 for any free one, and for the former one after a restart on the same host
  * @param liveness heartbeat timeouts of servers
  * @param operations how operations are started and driven
  * @param members when members of the manager group are replaced

@@ -16,11 +16,13 @@ import io.ringkv.manager.bootstrap.Membership;
 import io.ringkv.manager.control.ControlSettings;
 import io.ringkv.manager.control.Leadership;
 import io.ringkv.manager.control.ManagerControl;
+import io.ringkv.manager.identity.AdvertisedAddresses;
 import io.ringkv.manager.identity.KnownAddresses;
 import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.identity.ManagerIdentityFormat;
 import io.ringkv.manager.identity.Quarantine;
 import io.ringkv.manager.identity.RunMarker;
+import io.ringkv.manager.membership.AddressController;
 import io.ringkv.manager.membership.ManagerHeartbeatSender;
 import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.membership.MemberControl;
@@ -39,6 +41,9 @@ import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.RunFile;
 import io.ringkv.process.Threads;
+import io.ringkv.process.address.FormerAddress;
+import io.ringkv.process.address.ManagerAddressBook;
+import io.ringkv.process.address.ManagerDiscovery;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
@@ -91,6 +96,8 @@ public final class ManagerProcess implements AutoCloseable {
     private final MemberControl members;
     private final ChannelCache channels;
     private final ScheduledExecutorService controlThread;
+    private final ManagerAddressBook book = new ManagerAddressBook();
+    private final boolean hasMoved;
     private volatile boolean stopsCleanly;
     private volatile @Nullable ManagerRecord address;
 
@@ -110,17 +117,18 @@ public final class ManagerProcess implements AutoCloseable {
         if (directory.identity().bootstrapRecord() != null) {
             directory.checkLabel(known == null ? "" : known.label(), config.label());
         }
-        if (known == null) {
+        ProcessAddresses former = known == null ? null : AdvertisedAddresses.read(directory.path(), known);
+        Ports ports = config.ports().keeping(config.advertiseHost(), former);
+        this.hasMoved = former != null && !ports.on(config.advertiseHost()).equals(former);
+        if (known == null || hasMoved) {
             ProcessSettings.checkReachableFrom(config.join(), "manager", config.advertiseHost());
         }
         RunMarker marker = RunMarker.look(directory.path(), config.bootIds().bootId());
-        Ports ports = config.ports()
-                .keeping(
-                        config.advertiseHost(),
-                        known == null ? "" : "Manager " + known.label(),
-                        known == null ? null : addressesOf(known),
-                        "");
         this.loops = closing.add(config.eventLoops().get());
+        if (hasMoved && former != null && known != null) {
+            FormerAddress.checkVacated(
+                    former.client(), "Manager " + known.label(), known.id().value(), loops);
+        }
         this.raft = ManagerRaft.start(directory.identity().id(), ratis(ports.raft()), clock, new Events());
         closing.add(() -> {
             // If the log cannot be closed cleanly, the marker stays.
@@ -136,6 +144,7 @@ public final class ManagerProcess implements AutoCloseable {
                 ControlSettings.of(config.liveness(), config.operations()),
                 raft,
                 maps,
+                book,
                 () -> new GroupId(UUID.randomUUID()),
                 wallClock,
                 clock,
@@ -160,7 +169,7 @@ public final class ManagerProcess implements AutoCloseable {
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
         Threads.repeat(controlThread, raft::tend, TEND_MILLIS);
         membership.resume();
-        closing.add(RunFile.write(directory.path(), "manager", self().id().toString(), addressesOf(self())));
+        closing.add(RunFile.write(directory.path(), "manager", self().id().toString(), ProcessAddresses.of(self())));
     }
 
     /**
@@ -290,8 +299,29 @@ public final class ManagerProcess implements AutoCloseable {
                 cluster.bindService(),
                 new ManagerService(bootstrap).bindService(),
                 new LossService(losses, diskThread).bindService(),
+                discover(addresses, worker).bindService(),
                 new AdminService(control, members, answers, channels).bindService());
         attend(membership, addresses, worker, client.port());
+    }
+
+    private ManagerDiscovery discover(KnownAddresses addresses, ExecutorService worker) {
+        AddressController controller = new AddressController(
+                new AddressController.Parts(
+                        directory,
+                        this::self,
+                        raft,
+                        raft.addresses(),
+                        control,
+                        maps,
+                        book,
+                        addresses,
+                        worker,
+                        failure::complete),
+                hasMoved);
+        ManagerDiscovery discovery =
+                closing.add(new ManagerDiscovery(controller, book, config.join(), loops, controlThread));
+        Threads.repeat(controlThread, () -> controller.tick(discovery), AddressController.TICK_MILLIS);
+        return discovery;
     }
 
     private void attend(Membership membership, KnownAddresses addresses, ExecutorService worker, int clientPort) {
@@ -323,18 +353,14 @@ public final class ManagerProcess implements AutoCloseable {
         return closing.add(Listener.listen(portName, config.listenHost(), port, Limits.MAX_FRAME_BYTES, loops));
     }
 
-    private static ProcessAddresses addressesOf(ManagerRecord manager) {
-        return new ProcessAddresses(manager.clientAddress(), manager.peerAddress(), manager.raftAddress());
-    }
-
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */
     public ManagerRecord self() {
         ManagerRecord known = directory.identity().record();
-        ManagerRecord own = known == null ? address : known;
+        ManagerRecord own = address;
         if (own == null) {
             throw new RingKvException(ErrorCode.STARTING, "This manager is starting");
         }
-        return own;
+        return known == null ? own : ProcessAddresses.of(own).applyTo(known);
     }
 
     /** The state of the cluster as far as this manager has applied its log. */

@@ -40,7 +40,8 @@ public final class ManagerSettings {
             List.of(),
             "Client addresses of any managers or servers of an existing cluster, which this manager"
                     + " joins as a standby. It becomes a member when a member is down or an operator adds it. If"
-                    + " empty, the manager waits for cluster bootstrap.");
+                    + " empty, the manager waits for cluster bootstrap. A member uses these addresses to find"
+                    + " managers that have moved.");
 
     static final Setting<String> LISTEN_HOST = ProcessSettings.LISTEN_HOST;
 
@@ -48,8 +49,7 @@ public final class ManagerSettings {
             "advertise-host",
             SettingTypes.text(),
             "",
-            "Host at which servers, clients and other managers reach this manager. Cannot be changed"
-                    + " once the cluster exists. If empty, listen-host is used.");
+            "Host at which servers, clients and other managers reach this manager. If empty, listen-host is used.");
 
     static final Setting<Integer> BASE_PORT = Setting.of(
             "base-port",

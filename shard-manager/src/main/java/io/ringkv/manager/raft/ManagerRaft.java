@@ -28,6 +28,7 @@ import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.LostTail;
 import io.ringkv.raft.storage.LostTermAndVote;
 import io.ringkv.raft.workaround.CommittedLogGuard;
+import io.ringkv.raft.workaround.MemberAddresses;
 import io.ringkv.rpc.DigestAt;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -134,6 +135,11 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     /** Completes on a network thread if the leader lacks committed entries; this member then refuses all requests. */
     public CompletionStage<CommittedLogGuard.Conflict> conflict() {
         return conflict;
+    }
+
+    /** Where Raft reaches the other members. */
+    public MemberAddresses addresses() {
+        return node.addresses();
     }
 
     /** The port of Raft. */

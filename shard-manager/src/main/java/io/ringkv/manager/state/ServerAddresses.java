@@ -11,6 +11,8 @@ import io.ringkv.common.shardmap.ServerRecord;
  * @param http where HTTP is served; empty if it is not
  */
 public record ServerAddresses(String client, String peer, String raft, String http) {
+    /** The feature level from which the addresses of servers and members can change: older releases would not follow. */
+    public static final int CHANGEABLE_FROM_LEVEL = 2;
 
     /** @throws IllegalArgumentException if client, peer or Raft address is empty */
     public ServerAddresses {
@@ -31,10 +33,7 @@ public record ServerAddresses(String client, String peer, String raft, String ht
                 record.clientAddress(), record.peerAddress(), record.raftAddress(), record.httpAddress());
     }
 
-    /**
-     * Whether the client, peer and Raft addresses are unchanged. They must never change, because Ratis compares members
-     * by id alone and would keep using the old address. The HTTP address may change.
-     */
+    /** Whether the client, peer and Raft addresses are unchanged. Below {@link #CHANGEABLE_FROM_LEVEL} they must be. */
     public boolean hasSameFixedAddressesAs(ServerRecord record) {
         return client.equals(record.clientAddress())
                 && peer.equals(record.peerAddress())

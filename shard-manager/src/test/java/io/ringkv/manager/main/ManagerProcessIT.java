@@ -57,15 +57,6 @@ class ManagerProcessIT {
     }
 
     @Test
-    void refusesOtherPortsOnceItIsKnown() {
-        try (ManagerProcess process = start(config())) {
-            bootstrap(process);
-        }
-
-        assertRefused(() -> start(config().withPorts(1, 2, 3)), ErrorCode.ADDRESS_CHANGED);
-    }
-
-    @Test
     void takesNoPartWithoutTheLogItHadOnce() throws Exception {
         try (ManagerProcess process = start(config())) {
             bootstrap(process);

@@ -152,7 +152,7 @@ class ClusterMachineTest {
         }
 
         @Test
-        void refusesAChangedAddress() {
+        void refusesAChangedAddressAtLevelOne() {
             log.withActiveServers(BOOTSTRAP_RECORD);
 
             Applied applied = log.apply(new RegisterServer(server(1), "", addresses(9), "", "1.0", 1));

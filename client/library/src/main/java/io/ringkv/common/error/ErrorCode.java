@@ -241,8 +241,8 @@ public enum ErrorCode {
     ADDRESS_CHANGED(
             1005,
             CONFIG,
-            "The process advertises different addresses than it is registered with.",
-            "Restore its old addresses, or start it with an empty data directory to join as a new process."),
+            "The process advertises different addresses than it is registered with, and the change was refused.",
+            "Stop the process that still runs at the old addresses, finish the upgrade, or restore the old addresses."),
     MANAGER_REMOVED(
             1006,
             ExitCode.REMOVED,

@@ -23,9 +23,9 @@ final class RaftCall<Q, R> implements AutoCloseable {
     private @Nullable StatusException end;
     private boolean finished;
 
-    RaftCall(String address, MethodDescriptor<Q, R> method, Metadata headers) {
-        channel = NettyChannelBuilder.forTarget(address)
-                .proxyDetector(target -> null)
+    RaftCall(String target, MethodDescriptor<Q, R> method, Metadata headers) {
+        channel = NettyChannelBuilder.forTarget(target)
+                .proxyDetector(address -> null)
                 .usePlaintext()
                 .disableRetry()
                 .directExecutor()

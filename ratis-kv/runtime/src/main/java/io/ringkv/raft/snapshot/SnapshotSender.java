@@ -41,11 +41,14 @@ public final class SnapshotSender {
 
     private final LogAppender appender;
     private final FollowerInfo follower;
+    private final String target;
     private final TransferRate rate;
 
-    public SnapshotSender(LogAppender appender, TransferRate rate) {
+    /** @param target the gRPC target of the follower's Raft port */
+    public SnapshotSender(LogAppender appender, String target, TransferRate rate) {
         this.appender = appender;
         this.follower = appender.getFollower();
+        this.target = target;
         this.rate = rate;
     }
 
@@ -112,8 +115,8 @@ public final class SnapshotSender {
     private long probe(Metadata headers) throws IOException, StatusException, InterruptedException {
         AppendEntriesRequestProto heartbeat =
                 appender.getLeaderState().newAppendEntriesRequestProto(follower, List.of(), null, 0);
-        try (RaftCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call = new RaftCall<>(
-                follower.getPeer().getAddress(), RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), headers)) {
+        try (RaftCall<AppendEntriesRequestProto, AppendEntriesReplyProto> call =
+                new RaftCall<>(target, RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), headers)) {
             call.send(heartbeat);
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PROBE_TIMEOUT_MILLIS);
             AppendEntriesReplyProto reply;
@@ -135,7 +138,7 @@ public final class SnapshotSender {
     private void transfer(SnapshotInfo snapshot, boolean joining)
             throws IOException, InterruptedException, ExecutionException {
         FutureTask<Void> transfer = new FutureTask<>(
-                new SnapshotTransfer(appender, snapshot, rate, machine().outgoingSnapshots()));
+                new SnapshotTransfer(appender, snapshot, target, rate, machine().outgoingSnapshots()));
         Thread thread = new Thread(transfer, "snapshot-sender");
         thread.setDaemon(true);
         thread.start();

@@ -48,6 +48,7 @@ final class SnapshotTransfer implements Callable<Void> {
     private final boolean joining;
     private final SnapshotInfo snapshot;
     private final FileInfo file;
+    private final String target;
     private final TransferRate rate;
     private final OutgoingSnapshots outgoing;
     private final InstallSnapshotRequestProto template;
@@ -58,13 +59,15 @@ final class SnapshotTransfer implements Callable<Void> {
     private boolean allSent;
 
     /** @throws IOException if this member no longer leads */
-    SnapshotTransfer(LogAppender appender, SnapshotInfo snapshot, TransferRate rate, OutgoingSnapshots outgoing)
+    SnapshotTransfer(
+            LogAppender appender, SnapshotInfo snapshot, String target, TransferRate rate, OutgoingSnapshots outgoing)
             throws IOException {
         this.division = appender.getServer();
         this.follower = appender.getFollower();
         this.joining = appender.getLeaderState().isFollowerBootstrapping(follower);
         this.snapshot = snapshot;
         this.file = snapshot.getFiles().get(0);
+        this.target = target;
         this.rate = rate;
         this.outgoing = outgoing;
         this.chunkBytes = RaftServerConfigKeys.Log.Appender.snapshotChunkSizeMax(
@@ -86,9 +89,7 @@ final class SnapshotTransfer implements Callable<Void> {
         Path root = division.getRaftStorage().getStorageDir().getRoot().toPath().toAbsolutePath();
         try (FileChunkReader chunks = FileChunkReader.newInstance(file, root.relativize(file.getPath()));
                 RaftCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call = new RaftCall<>(
-                        follower.getPeer().getAddress(),
-                        RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(),
-                        new Metadata())) {
+                        target, RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(), new Metadata())) {
             send(chunks, call, member);
             call.finish();
         } catch (IOException | StatusException | RuntimeException e) {

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 public final class PacedGrpc implements RpcType {
     private static final String RATE = "ringkv.snapshot.transfer-rate";
     private static final String REPLICATOR = "ringkv.replicator";
+    private static final String ADDRESSES = "ringkv.member-addresses";
 
     /** Made by Ratis. */
     public PacedGrpc() {}
@@ -42,27 +43,33 @@ public final class PacedGrpc implements RpcType {
     }
 
     /** Creates the parameters for a server that uses this transport, with the given rate limit and port. */
-    public static Parameters parameters(TransferRate rate, RaftPort port, Replicator replicator) {
+    public static Parameters parameters(
+            TransferRate rate, RaftPort port, Replicator replicator, MemberAddresses addresses) {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, port);
         parameters.put(RATE, rate, TransferRate.class);
         parameters.put(REPLICATOR, replicator, Replicator.class);
+        parameters.put(ADDRESSES, addresses, MemberAddresses.class);
         return parameters;
     }
 
     private static final class Factory extends GrpcFactory {
         private final TransferRate rate;
         private final Replicator replicator;
+        private final MemberAddresses addresses;
 
         Factory(Parameters parameters, TransferRate rate) {
             super(parameters);
             this.rate = rate;
             this.replicator = parameters.getNonNull(REPLICATOR, Replicator.class);
+            this.addresses = parameters.getNonNull(ADDRESSES, MemberAddresses.class);
         }
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            return replicator.newAppender(server, state, follower, () -> new Appender(server, state, follower, rate));
+            String target = addresses.targetOf(follower.getPeer());
+            return replicator.newAppender(
+                    server, state, follower, () -> new Appender(server, state, follower, target, rate));
         }
     }
 
@@ -74,9 +81,14 @@ public final class PacedGrpc implements RpcType {
         /** Since when sent entries have been unacknowledged with no request in flight; 0 = there are none. */
         private long missedSince;
 
-        Appender(RaftServer.Division server, LeaderState state, FollowerInfo follower, TransferRate rate) {
+        Appender(
+                RaftServer.Division server,
+                LeaderState state,
+                FollowerInfo follower,
+                String target,
+                TransferRate rate) {
             super(server, state, follower);
-            this.snapshots = new SnapshotSender(this, rate);
+            this.snapshots = new SnapshotSender(this, target, rate);
         }
 
         /** Asked by the thread of this appender, several times a second. */

@@ -84,6 +84,7 @@ public final class RaftWatchdog implements AutoCloseable {
     private final long self;
     private final Collection<RaftDivision> divisions;
     private final RaftServerRpc rpc;
+    private final MemberAddresses addresses;
     private final Replicator replicator;
     private final long silenceTimeoutMillis;
     private final long diskTimeoutMillis;
@@ -142,12 +143,14 @@ public final class RaftWatchdog implements AutoCloseable {
             long self,
             Collection<RaftDivision> divisions,
             RaftServerRpc rpc,
+            MemberAddresses addresses,
             Replicator replicator,
             long electionTimeoutMillis,
             long diskTimeoutMillis) {
         this.self = self;
         this.divisions = divisions;
         this.rpc = rpc;
+        this.addresses = addresses;
         this.replicator = replicator;
         this.silenceTimeoutMillis = Math.max(SILENCE_TIMEOUT_MILLIS, 2 * electionTimeoutMillis);
         this.diskTimeoutMillis = diskTimeoutMillis;
@@ -171,7 +174,7 @@ public final class RaftWatchdog implements AutoCloseable {
 
     private void check() {
         Followers seen = new Followers();
-        Map<Long, String> missed = new HashMap<>();
+        Map<Long, RaftMember> missed = new HashMap<>();
         for (RaftDivision division : divisions) {
             DivisionState state = division.state();
             DivisionHistory before = histories.computeIfAbsent(division, first -> new DivisionHistory());
@@ -194,7 +197,7 @@ public final class RaftWatchdog implements AutoCloseable {
             if (state.leader() || before.withoutLeader * CHECK_MILLIS >= silenceTimeoutMillis) {
                 division.members().stream()
                         .filter(member -> !streamed.contains(member.id()))
-                        .forEach(member -> missed.put(member.id(), member.address()));
+                        .forEach(member -> missed.put(member.id(), member));
             }
         }
         missed.remove(self);
@@ -205,9 +208,12 @@ public final class RaftWatchdog implements AutoCloseable {
         Set<Long> burdened = unanswered.check(seen.closed);
         seen.takes.forEach((member, taken) -> withoutEntry.compute(
                 member, (same, checksBefore) -> taken || checksBefore == null ? 0 : checksBefore + 1));
-        missed.forEach((member, address) -> {
+        missed.forEach((member, configured) -> {
+            String address = addresses.addressOf(configured);
             boolean isSilent = seen.silentMillis.getOrDefault(member, Long.MAX_VALUE) >= silenceTimeoutMillis;
-            if ((isSilent || takesNothing(member) || burdened.contains(member)) && connected.add(member)) {
+            if (address != null
+                    && (isSilent || takesNothing(member) || burdened.contains(member))
+                    && connected.add(member)) {
                 connect(
                         member,
                         address,

@@ -84,6 +84,7 @@ class RaftWatchdogIT {
                 hanging,
                 List.of(division),
                 division.ratis().getRaftServer().getServerRpc(),
+                nodes.node(hanging).addresses(),
                 nodes.node(hanging).replicator(),
                 1_000,
                 1_500)) {

@@ -67,13 +67,15 @@ final class HeartbeatSender {
     private final ManagerLocator locator;
     private final ServerReports reports;
     private final LongConsumer ringEpochHeard;
+    private final Runnable searchManagers;
     private final Backoff backoff;
 
     private Phase phase = Phase.SEEKING;
-    private @Nullable ClusterId cluster;
+    private volatile @Nullable ClusterId cluster;
     private @Nullable RingKvException foreign;
     private boolean isCalling;
     private boolean isStopping;
+    private boolean isDeferred;
     private int asked;
     private int failedRounds;
     private int redirects;
@@ -81,6 +83,7 @@ final class HeartbeatSender {
 
     /**
      * @param ringEpochHeard receives the ring epoch of each manager reply
+     * @param searchManagers looks for managers at other addresses; called when one does not answer or knows no leader
      */
     HeartbeatSender(
             AgentSettings settings,
@@ -92,7 +95,9 @@ final class HeartbeatSender {
             ManagerCalls calls,
             ManagerLocator locator,
             ServerReports reports,
-            LongConsumer ringEpochHeard) {
+            LongConsumer ringEpochHeard,
+            Runnable searchManagers) {
+        this.searchManagers = searchManagers;
         this.settings = settings;
         this.cluster = cluster;
         this.host = host;
@@ -106,7 +111,7 @@ final class HeartbeatSender {
         this.backoff = new Backoff(settings.retryMinMillis(), settings.retryMaxMillis());
     }
 
-    /** The cluster this server belongs to; null before it has joined one. */
+    /** The cluster this server belongs to; null before it has joined one. Any thread. */
     @Nullable
     ClusterId cluster() {
         return cluster;
@@ -119,13 +124,23 @@ final class HeartbeatSender {
 
     /** Reacts to a new shard map, which may bring instructions or name a manager to join. */
     void mapChanged() {
-        if (phase == Phase.REPORTING) {
+        if (phase == Phase.REPORTING && reports.isListedElsewhere()) {
+            // The map is old, or a copy of this server has registered. The manager decides which of the two stays.
+            enter(Phase.JOINING);
+        } else if (phase == Phase.REPORTING) {
             fastHeartbeatsLeft = Math.max(fastHeartbeatsLeft, 2);
             plan(0);
         } else if (phase == Phase.SEEKING) {
             asked = 0;
             plan(0);
         }
+    }
+
+    /** Continues without backoff, because a manager was found at a new address. */
+    void managersMoved() {
+        backoff.succeeded();
+        asked = 0;
+        plan(0);
     }
 
     /** Sends a final heartbeat that announces the shutdown. The future completes even if the call fails. */
@@ -198,6 +213,7 @@ final class HeartbeatSender {
             refuse(foreign);
             return;
         }
+        searchManagers.run();
         if (++failedRounds % ROUNDS_PER_WARNING == 0) {
             LOG.warn(
                     "event=manager-not-found asked={} last={} reason=\"{}\" advice=\"--join needs the address"
@@ -263,6 +279,7 @@ final class HeartbeatSender {
         } else if (reply.hasLeader()) {
             redirected(ShardMapMessages.fromMessage(reply.getLeader()));
         } else if (reply.getNotLeader()) {
+            searchManagers.run();
             locator.next();
             plan(backoff.failed());
         } else {
@@ -281,12 +298,16 @@ final class HeartbeatSender {
     private void succeeded() {
         backoff.succeeded();
         redirects = 0;
+        isDeferred = false;
     }
 
     /** Follows a redirect to the leader immediately, but backs off if the redirects go in circles. */
     private void redirected(ManagerRecord leader) {
         locator.leaderIs(HostPort.parse(leader.peerAddress()));
         redirects++;
+        if (redirects > REDIRECTS_MAX) {
+            searchManagers.run();
+        }
         plan(redirects <= REDIRECTS_MAX ? 0 : backoff.failed());
     }
 
@@ -296,6 +317,12 @@ final class HeartbeatSender {
             enter(Phase.JOINING);
         } else if (isPermanent(refusal)) {
             refuse(refusal);
+        } else if (refusal.retryAfterMillis() > 0) {
+            if (!isDeferred) {
+                LOG.info("event=manager-deferred reason=\"{}\"", refusal.getMessage());
+            }
+            isDeferred = true;
+            plan(refusal.retryAfterMillis());
         } else {
             LOG.info("event=manager-declined reason=\"{}\"", refusal.getMessage());
             tryNextManager();
@@ -318,6 +345,7 @@ final class HeartbeatSender {
 
     /** Moves on to the next manager and, after repeated failures, goes back to seeking. */
     private void tryNextManager() {
+        searchManagers.run();
         locator.next();
         long wait = backoff.failed();
         if (wait >= settings.retryMaxMillis()) {

@@ -1,8 +1,12 @@
 package io.ringkv.server.agent;
 
+import io.grpc.ServerServiceDefinition;
 import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.process.address.ManagerAddressBook;
+import io.ringkv.process.address.ManagerDiscovery;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.PeerReport;
 import io.ringkv.rpc.support.ChannelCache;
@@ -33,11 +37,13 @@ public final class ManagerAgent implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ManagerAgent.class);
     private static final int CHANNELS_MAX = 32;
     private static final long WATCH_CHECK_MILLIS = 100;
+    private static final long HINT_CHECK_MILLIS = 500;
 
     private final ShardMapPublisher maps;
     private final ShardMapFile file;
     private final AgentThread thread = new AgentThread("manager-agent");
     private final ChannelCache channels;
+    private final ManagerDiscovery discovery;
     private final ManagerLocator locator;
     private final HeartbeatSender heartbeats;
     private final ShardMapWatch watch;
@@ -69,9 +75,12 @@ public final class ManagerAgent implements AutoCloseable {
         this.maps = maps;
         this.file = file;
         this.channels = new ChannelCache(loops, CHANNELS_MAX);
+        ManagerAddressBook book = new ManagerAddressBook();
+        this.discovery = new ManagerDiscovery(new Discovered(), book, settings.joinAddresses(), loops, thread);
         this.locator = new ManagerLocator(
                 settings.joinAddresses(),
                 HostPort.parse(identity.record().getClientAddress()),
+                book,
                 Long.hashCode(identity.record().getServerId()));
         this.heartbeats = new HeartbeatSender(
                 settings,
@@ -83,7 +92,8 @@ public final class ManagerAgent implements AutoCloseable {
                 new ManagerCalls(channels, settings.callTimeoutMillis()),
                 locator,
                 new ServerReports(identity, host, vitals, maps, peers),
-                this::ringEpochHeard);
+                this::ringEpochHeard,
+                () -> discovery.search(List.of()));
         this.watch = new ShardMapWatch(settings, maps, channels, locator::sources, this::cluster, thread, clock);
     }
 
@@ -93,6 +103,7 @@ public final class ManagerAgent implements AutoCloseable {
         thread.execute(() -> {
             file.read().ifPresent(this::publishStored);
             thread.repeat(watch::maintain, WATCH_CHECK_MILLIS);
+            thread.repeat(discovery::followHints, HINT_CHECK_MILLIS);
             heartbeats.start();
         });
     }
@@ -164,6 +175,11 @@ public final class ManagerAgent implements AutoCloseable {
         return answer;
     }
 
+    /** The service through which managers that have moved make themselves known. */
+    public ServerServiceDefinition discoveryService() {
+        return discovery.bindService();
+    }
+
     /** Stops immediately; the manager notices the missing heartbeats. */
     @Override
     public void close() {
@@ -171,5 +187,28 @@ public final class ManagerAgent implements AutoCloseable {
         thread.execute(watch::close);
         thread.close();
         channels.close();
+        discovery.close();
+    }
+
+    /** Turns to the managers at their new addresses. */
+    private final class Discovered implements ManagerDiscovery.Owner {
+        @Override
+        public @Nullable ClusterId cluster() {
+            return maps.current().map(ShardMap::cluster).orElseGet(heartbeats::cluster);
+        }
+
+        @Override
+        public @Nullable ManagerRecord manager() {
+            return null;
+        }
+
+        @Override
+        public void roundEnded(List<ManagerDiscovery.Answer> answers, boolean hasMoved) {
+            if (hasMoved) {
+                maps.current().ifPresent(locator::learn);
+                watch.resubscribe();
+                heartbeats.managersMoved();
+            }
+        }
     }
 }

@@ -4,6 +4,7 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -12,13 +13,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the addresses of the managers, from the shard map and the configured join addresses. Does no I/O; confined to
+ * Tracks the addresses of the managers, from the shard map, the address book and the join addresses. Does no I/O; confined to
  * the agent's thread.
  */
 final class ManagerLocator {
 
     private final List<HostPort> joinAddresses;
     private final HostPort self;
+    private final ManagerAddressBook book;
     private List<ManagerRecord> managers = List.of();
     private List<HostPort> others = List.of();
     private @Nullable HostPort leader;
@@ -30,7 +32,8 @@ final class ManagerLocator {
      * @param self this server's client address, which is never used as a source
      * @param turn the starting position; different servers should start with different managers
      */
-    ManagerLocator(List<HostPort> joinAddresses, HostPort self, int turn) {
+    ManagerLocator(List<HostPort> joinAddresses, HostPort self, ManagerAddressBook book, int turn) {
+        this.book = book;
         this.joinAddresses = joinAddresses;
         this.self = self;
         this.turn = Math.floorMod(turn, 1 << 20);
@@ -38,7 +41,8 @@ final class ManagerLocator {
 
     /** Takes managers and servers from a map. */
     void learn(ShardMap map) {
-        managers = map.managers();
+        book.setRegistered(map.managers());
+        managers = map.managers().stream().map(book::current).toList();
         List<HostPort> servers = new ArrayList<>();
         for (ServerRecord server : map.servers()) {
             if (server.state() != ServerState.REMOVED) {

@@ -47,12 +47,22 @@ final class ServerReports {
                 .setServer(identity.record())
                 .setVersion(identity.version())
                 .setLevelHighest(identity.levelHighest())
+                .setBootId(identity.bootId())
                 .setLedgerReplicas(host.ledgerReplicas())
                 .setRingEpochSeen(ringEpochSeen());
         if (cluster != null) {
             request.setClusterId(IdMessages.toBytes(cluster));
         }
         return request.build();
+    }
+
+    /** Whether the shard map lists this server at another address than its own. */
+    boolean isListedElsewhere() {
+        return maps.current()
+                .map(map -> map.server(self))
+                .filter(listed ->
+                        !listed.clientAddress().equals(identity.record().getClientAddress()))
+                .isPresent();
     }
 
     /** The next heartbeat. What it says about leaders is published here too, for the clients of this server. */

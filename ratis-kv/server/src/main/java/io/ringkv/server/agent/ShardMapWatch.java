@@ -126,6 +126,16 @@ final class ShardMapWatch {
         }
     }
 
+    /** Starts again with the best source, without backoff. */
+    void resubscribe() {
+        if (subscription != null) {
+            subscription.cancel();
+            subscription = null;
+        }
+        turn = 0;
+        notBeforeNanos = clock.nanos();
+    }
+
     private void ended(Subscription which) {
         if (subscription == which) {
             subscription = null;

@@ -87,7 +87,7 @@ public record ServerConfig(
     }
 
     /**
-     * Checks the advertised address of a new server, which cannot be changed after it has joined.
+     * Checks the advertised address if the server is new or has moved.
      *
      * @throws io.ringkv.common.error.RingKvException INVALID_CONFIG_VALUE
      */

@@ -21,6 +21,7 @@ import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.RunFile;
 import io.ringkv.process.Threads;
+import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
@@ -127,15 +128,16 @@ public final class ServerProcess implements AutoCloseable {
                 config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
-        config.checkAddress(identity.cluster() == null);
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
-        Ports ports = Ports.from(config.basePort())
-                .keeping(
-                        config.advertiseHost(),
-                        "Server " + identity.label(),
-                        identity.addresses(),
-                        ", or start with an empty data directory to join as a new server and remove this one");
+        ProcessAddresses former = identity.addresses();
+        Ports ports = Ports.from(config.basePort()).keeping(config.advertiseHost(), former);
+        boolean isNewAddress = !ports.on(config.advertiseHost()).equals(former);
+        config.checkAddress(isNewAddress);
         EventLoops loops = closing.add(config.eventLoops().get());
+        if (isNewAddress && former != null) {
+            FormerAddress.checkVacated(
+                    former.client(), "Server " + identity.label(), identity.id().value(), loops);
+        }
         EventLoop loop = loops.next();
         // Separate from the clients, so that their load does not delay heartbeats.
         EventLoops peerLoops = closing.add(EventLoops.start(1, "server-peers"));
@@ -148,7 +150,11 @@ public final class ServerProcess implements AutoCloseable {
         this.host = startReplicas(identity, ports.raft());
         this.addresses = new ProcessAddresses(
                 advertised(clientListener.port()), advertised(peerListener.port()), advertised(host.port()));
-        PeerAddresses peerAddresses = new PeerAddresses();
+        PeerAddresses peerAddresses = new PeerAddresses(
+                identity.id(),
+                addresses,
+                isNewAddress && former != null,
+                host.node().addresses());
         maps.addListener(() -> maps.current().ifPresent(peerAddresses::update));
         GrpcPeerConfirmations peers = closing.add(new GrpcPeerConfirmations(loops, loop, peerAddresses));
         TermBarrier first = new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters);
@@ -179,7 +185,8 @@ public final class ServerProcess implements AutoCloseable {
                 kv.bind(),
                 clusterService.bindService(),
                 new AdminRelay(agent, channels).bindService(),
-                new LossService(host.lossReports(), timer).bindService());
+                new LossService(host.lossReports(), timer).bindService(),
+                agent.discoveryService());
         agent.start();
     }
 
@@ -256,10 +263,12 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void startStreams(EventLoops connections, EventLoop loop, PeerAddresses peerAddresses) {
-        host.node().replicator().start(loop, member -> {
-            HostPort address = peerAddresses.apply(new ServerId(member));
-            return address == null ? null : Channels.open(address, connections, loop);
-        });
+        host.node()
+                .replicator()
+                .start(
+                        loop,
+                        member -> peerAddresses.openStream(
+                                new ServerId(member), address -> Channels.open(address, connections, loop)));
     }
 
     private KvService newKv(

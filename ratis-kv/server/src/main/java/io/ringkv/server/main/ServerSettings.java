@@ -36,8 +36,7 @@ public final class ServerSettings {
             "advertise-host",
             SettingTypes.text(),
             "",
-            "Host at which clients and other servers reach this server. Cannot be changed after the"
-                    + " server has joined. If empty, listen-host is used.");
+            "Host at which clients and other servers reach this server. If empty, listen-host is used.");
     static final Setting<Integer> BASE_PORT = Setting.of(
             "base-port",
             SettingTypes.integer(0, 65_532),

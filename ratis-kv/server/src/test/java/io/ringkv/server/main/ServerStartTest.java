@@ -103,11 +103,15 @@ class ServerStartTest {
     }
 
     @Test
-    void refusesAnotherAddressThanItIsKnownBy() {
+    void refusesToMoveToLoopbackWhenItsClusterIsElsewhere() {
         join("a", "s1");
 
         assertRefused(
-                "a", "s1", Map.of("advertise-host", "elsewhere"), ErrorCode.ADDRESS_CHANGED, "join as a new server");
+                "a",
+                "s1",
+                Map.of("advertise-host", "localhost", "join", "192.0.2.1:8400"),
+                ErrorCode.INVALID_CONFIG_VALUE,
+                "loopback address");
     }
 
     /** Guards against: it has forgotten what it was to its shards, and votes a second time. */

@@ -34,7 +34,7 @@ public final class SuspicionTracker {
      * Whether a server sends no heartbeats although other servers can reach it. The fault is then on its link to the
      * manager, and replacing its replicas would be a needless cost.
      */
-    boolean isOnlyCutOff(ServerId server) {
+    public boolean isOnlyCutOff(ServerId server) {
         return !detector.isHeard(server)
                 && !peerReports.reachableReportsOf(server).isEmpty();
     }

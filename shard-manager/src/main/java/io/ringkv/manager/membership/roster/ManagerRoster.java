@@ -101,6 +101,13 @@ public record ManagerRoster(
                 .anyMatch(record -> record.label().equals(label) && !record.id().equals(except));
     }
 
+    /** Replaces the record of a member. */
+    public ManagerRoster withMember(ManagerRecord member) {
+        List<ManagerRecord> all = new ArrayList<>(without(members, member.id()));
+        all.add(member);
+        return new ManagerRoster(all, standbys, wanted, changes, change, dismissed);
+    }
+
     /** Adds or updates a standby, replacing any other standby at the same address. */
     public ManagerRoster withStandby(ManagerRecord standby) {
         List<ManagerRecord> others = new ArrayList<>(standbys);

@@ -69,7 +69,7 @@ public record RegisterServer(
                             + " lost its data, remove the old server first: ringkv server remove " + wantedLabel
                             + " --force. Otherwise choose another label, or omit the label to have one assigned.");
         }
-        return known == null ? decideForNew(state) : decideForKnown(known);
+        return known == null ? decideForNew(state) : decideForKnown(known, state.level());
     }
 
     private Decision decideForNew(ClusterState state) {
@@ -87,13 +87,13 @@ public record RegisterServer(
                 RegisteredServer.of(record(label, ServerState.JOINING), version, levelHighest), true));
     }
 
-    private Decision decideForKnown(RegisteredServer known) {
+    private Decision decideForKnown(RegisteredServer known, int level) {
         ServerRecord record = known.record();
         if (record.state() == ServerState.REMOVED) {
             return Decision.refuse(
                     ErrorCode.SERVER_REMOVED, "Server " + server + " (" + record.label() + ") was removed");
         }
-        if (!addresses.hasSameFixedAddressesAs(record)) {
+        if (level < ServerAddresses.CHANGEABLE_FROM_LEVEL && !addresses.hasSameFixedAddressesAs(record)) {
             return Decision.refuse(
                     ErrorCode.ADDRESS_CHANGED,
                     "Server " + server + " (" + record.label() + ") is registered at "

@@ -7,11 +7,12 @@ import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ServerAddresses;
+import io.ringkv.manager.state.event.ManagerMoved;
 import io.ringkv.manager.state.event.StandbyRegistered;
 import java.util.Objects;
 
 /**
- * Registers a manager as a standby. Idempotent.
+ * Registers a manager as a standby or, if it is a member, its new addresses. Idempotent.
  *
  * @param manager who
  * @param wantedLabel its display name; if it is taken, a number is added; empty for the next free one
@@ -38,7 +39,13 @@ public record RegisterStandby(ManagerId manager, String wantedLabel, ServerAddre
         if (roster.dismissed().contains(manager)) {
             return Decision.refuse(ErrorCode.MANAGER_REMOVED, "Manager " + manager + " was removed from the cluster");
         }
-        if (roster.member(manager) != null || roster.isChanging(manager)) {
+        ManagerRecord member = roster.member(manager);
+        if (member != null && state.level() >= ServerAddresses.CHANGEABLE_FROM_LEVEL) {
+            ManagerRecord moved =
+                    new ManagerRecord(manager, member.label(), addresses.client(), addresses.peer(), addresses.raft());
+            return moved.equals(member) ? Decision.nothing() : Decision.of(new ManagerMoved(moved));
+        }
+        if (member != null || roster.isChanging(manager)) {
             return Decision.nothing();
         }
         ManagerRecord known = roster.standby(manager);

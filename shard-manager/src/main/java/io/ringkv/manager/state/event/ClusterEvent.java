@@ -22,6 +22,7 @@ public sealed interface ClusterEvent
                 DeletionOrdered,
                 DeletionDone,
                 StandbyRegistered,
+                ManagerMoved,
                 StandbyForgotten,
                 ManagersChanged,
                 ShardRecovered {
@@ -91,6 +92,9 @@ public sealed interface ClusterEvent
 
         /** A standby registered. */
         R standbyRegistered(StandbyRegistered event);
+
+        /** A member of the manager group has new addresses. */
+        R managerMoved(ManagerMoved event);
 
         /** A standby was removed. */
         R standbyForgotten(StandbyForgotten event);

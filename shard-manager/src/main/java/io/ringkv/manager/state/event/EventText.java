@@ -153,6 +153,12 @@ public final class EventText implements ClusterEvent.Cases<String> {
     }
 
     @Override
+    public String managerMoved(ManagerMoved event) {
+        return "manager " + event.member().label() + " moved to "
+                + event.member().clientAddress();
+    }
+
+    @Override
     public String standbyForgotten(StandbyForgotten event) {
         return "manager " + event.manager() + " is no longer a standby";
     }

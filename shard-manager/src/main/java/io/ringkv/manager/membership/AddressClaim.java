@@ -1,0 +1,54 @@
+package io.ringkv.manager.membership;
+
+import static io.ringkv.process.address.ManagerAddressBook.isSamePlace;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.process.address.FormerAddress;
+import io.ringkv.process.address.ManagerDiscovery.Answer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Decides from the answers of one discovery round whether a manager may keep its addresses. Pure. */
+final class AddressClaim {
+    private AddressClaim() {}
+
+    /** Whether another manager reaches this one at its addresses, and so has found its former ones vacant. */
+    static boolean isConfirmed(ManagerRecord manager, List<Answer> answers) {
+        return answers.stream()
+                .filter(answer ->
+                        answer.manager() != null && !answer.manager().id().equals(manager.id()))
+                .flatMap(answer -> answer.known().stream())
+                .anyMatch(known -> isSamePlace(known, manager));
+    }
+
+    /**
+     * Returns why this manager must stop, or null. Of two processes with one id, the one stops that has just moved or
+     * that the other managers do not use.
+     *
+     * @param isAccepted it has not moved, or its new addresses were confirmed
+     * @param managers all managers, at their current addresses
+     */
+    static @Nullable RingKvException refusal(
+            ManagerRecord self, boolean isAccepted, List<ManagerRecord> managers, List<Answer> answers) {
+        for (Answer answer : answers) {
+            ManagerRecord there = answer.manager();
+            boolean isTwin = there != null && there.id().equals(self.id()) && !isSamePlace(there, self);
+            if (there != null && isTwin && (!isAccepted || isConfirmed(there, answers))) {
+                return FormerAddress.stillInUse("Manager " + self.label(), there.clientAddress());
+            }
+            boolean isManager = managers.stream()
+                    .anyMatch(manager -> !manager.id().equals(self.id())
+                            && manager.clientAddress().equals(answer.address().toString()));
+            if (!isAccepted && isManager && answer.isOlderRelease()) {
+                return RingKvException.builder(ErrorCode.ADDRESS_CHANGED)
+                        .sentence("Manager " + self.label() + " cannot move to " + self.clientAddress())
+                        .reason("The manager at " + answer.address() + " runs an older release, which would not follow")
+                        .advice("Restore the old address, and move this manager after the upgrade")
+                        .build();
+            }
+        }
+        return null;
+    }
+}

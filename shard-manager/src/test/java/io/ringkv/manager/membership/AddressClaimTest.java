@@ -1,0 +1,56 @@
+package io.ringkv.manager.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.id.ManagerId;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.process.address.ManagerDiscovery.Answer;
+import io.ringkv.rpc.support.HostPort;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AddressClaimTest {
+    private static final ManagerRecord SELF = manager(1, "new");
+    private static final ManagerRecord TWIN = manager(1, "old");
+    private static final ManagerRecord OTHER = manager(2, "other");
+    private static final List<ManagerRecord> MANAGERS = List.of(TWIN, OTHER);
+
+    @Test
+    void onlyAnotherManagerConfirmsAnAddress() {
+        Answer server = new Answer(new HostPort("server", 1), null, List.of(SELF), false);
+
+        assertThat(AddressClaim.isConfirmed(SELF, List.of(from(SELF, SELF), server, from(OTHER, TWIN))))
+                .isFalse();
+        assertThat(AddressClaim.isConfirmed(SELF, List.of(from(OTHER, SELF)))).isTrue();
+    }
+
+    @Test
+    void ofTwoProcessesWithOneIdTheNewOneOrTheUnusedOneStops() {
+        List<Answer> usesSelf = List.of(from(TWIN, TWIN), from(OTHER, SELF));
+        List<Answer> usesTwin = List.of(from(TWIN, TWIN), from(OTHER, TWIN));
+
+        assertThat(AddressClaim.refusal(SELF, true, MANAGERS, usesSelf)).isNull();
+        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, usesSelf)).hasMessageContaining("running at old:1");
+        assertThat(AddressClaim.refusal(SELF, true, MANAGERS, usesTwin)).hasMessageContaining("running at old:1");
+        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, List.of(from(SELF, TWIN), from(OTHER, TWIN))))
+                .isNull();
+    }
+
+    @Test
+    void aManagerOfAnOlderReleasePreventsAMoveButAServerDoesNot() {
+        List<Answer> manager = List.of(new Answer(new HostPort("other", 1), null, List.of(), true));
+        List<Answer> server = List.of(new Answer(new HostPort("server", 1), null, List.of(), true));
+
+        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, manager)).hasMessageContaining("older release");
+        assertThat(AddressClaim.refusal(SELF, true, MANAGERS, manager)).isNull();
+        assertThat(AddressClaim.refusal(SELF, false, MANAGERS, server)).isNull();
+    }
+
+    private static Answer from(ManagerRecord manager, ManagerRecord known) {
+        return new Answer(HostPort.parse(manager.clientAddress()), manager, List.of(known), false);
+    }
+
+    private static ManagerRecord manager(int id, String host) {
+        return new ManagerRecord(new ManagerId(id), "m" + id, host + ":1", host + ":2", host + ":3");
+    }
+}
