@@ -368,6 +368,10 @@ public final class GroupDirectory {
 
     /** The files of the log, in order. */
     public List<Segment> segments() throws IOException {
+        return segmentsIn(current);
+    }
+
+    static List<Segment> segmentsIn(Path current) throws IOException {
         List<Segment> segments = new ArrayList<>();
         if (!Files.isDirectory(current)) {
             return segments;

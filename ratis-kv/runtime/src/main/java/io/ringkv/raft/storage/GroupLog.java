@@ -9,9 +9,7 @@ import java.io.OutputStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.util.ArrayList;
 import java.util.List;
-import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.jspecify.annotations.Nullable;
 
 /** Reads, verifies and repairs the log of a group that is not open. */
@@ -40,26 +38,7 @@ public final class GroupLog {
      * @throws IOException if the log is damaged, or has a gap after that index
      */
     public void replay(long after, Entries entries) throws IOException {
-        long next = after + 1;
-        for (GroupDirectory.Segment segment : group.segments()) {
-            List<LogEntryProto> found = new ArrayList<>();
-            GroupDirectory.readEntries(segment, found::add);
-            for (LogEntryProto entry : found) {
-                if (entry.getIndex() < next) {
-                    continue;
-                }
-                if (entry.getIndex() > next) {
-                    throw new IOException("entries " + next + " to " + (entry.getIndex() - 1) + " are missing before "
-                            + segment.file());
-                }
-                entries.entry(
-                        new LogPosition(entry.getTerm(), entry.getIndex()),
-                        entry.hasStateMachineLogEntry()
-                                ? entry.getStateMachineLogEntry().getLogData().toByteArray()
-                                : null);
-                next++;
-            }
-        }
+        new ReadOnlyGroup(group.path()).replay(after, entries);
     }
 
     /**

@@ -1,0 +1,151 @@
+package io.ringkv.server.dump;
+
+import io.ringkv.file.DurableFiles;
+import io.ringkv.process.Threads;
+import io.ringkv.server.engine.EngineSettings;
+import io.ringkv.server.engine.ReplicaEngines;
+import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.SnapshotPermit;
+import io.ringkv.server.engine.WriteBufferBudget;
+import io.ringkv.server.storage.mapdb.MapDbOptions;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Merges the keys of a stopped server's replicas into one sequence in key order, by an external sort: one replica at a
+ * time is rebuilt in a temporary store and written to a sorted run. The heap holds a write buffer of fixed size, one
+ * log segment and one key of each replica, whatever the size of the data.
+ *
+ * <p>Replicas of the same shard may disagree. Each distinct value of a key is then returned once, and that of the live
+ * replica last. Used by one thread.
+ */
+public final class KeyDump implements Closeable {
+    private static final long WRITE_BUFFER_BYTES = 8L << 20;
+
+    private static final Comparator<DumpedReplica> LIVE_LAST = Comparator.comparing(DumpedReplica::isLive)
+            .thenComparingInt(DumpedReplica::incarnation)
+            .thenComparingLong(DumpedReplica::index)
+            .thenComparing(DumpedReplica::directory);
+
+    private final Path temporary;
+    private final ExecutorService background = Executors.newSingleThreadExecutor(Threads.named("dump"));
+    private final ShardEngines engines = new ReplicaEngines(new ReplicaEngines.Services(
+            new MapDbStoreProvider(MapDbOptions.DEFAULTS),
+            background,
+            new SnapshotPermit(),
+            new WriteBufferBudget(WRITE_BUFFER_BYTES),
+            EngineSettings.DEFAULTS,
+            ""));
+    private final SortedMap<DumpedReplica, Path> files = new TreeMap<>(LIVE_LAST);
+    private final List<SortedRun> opened = new ArrayList<>();
+    private final PriorityQueue<SortedRun> runs =
+            new PriorityQueue<>(Comparator.<SortedRun, byte[]>comparing(SortedRun::key, Arrays::compareUnsigned)
+                    .thenComparingInt(SortedRun::rank));
+    private final List<byte[]> values = new ArrayList<>();
+    private int added;
+    private byte[] key = new byte[0];
+
+    /** Creates a temporary directory in this one, which is deleted on close. */
+    public KeyDump(Path parent) throws IOException {
+        this.temporary = Files.createTempDirectory(parent, "ringkv-dump-");
+    }
+
+    /**
+     * Reads one replica. All replicas must be added before the first call of {@link #next}.
+     *
+     * @param replica one of {@link StoppedServer#replicas}
+     * @param shards the numbers of the shards that are wanted
+     * @param prefix of the keys that are wanted
+     * @return null if its shard is not wanted
+     * @throws IOException if the temporary files cannot be written; damage of the replica is part of the result
+     */
+    public @Nullable DumpedReplica add(StoppedServer server, Path replica, IntPredicate shards, byte[] prefix)
+            throws IOException {
+        try (ReplicaReplay replay = new ReplicaReplay(
+                server.path().resolve(replica), engines, temporary.resolve("store-" + added++), shards)) {
+            DumpedReplica read = replay.run(replica);
+            ShardReader reader = replay.reader();
+            if (read != null && reader != null) {
+                Path file = temporary.resolve("run-" + files.size());
+                SortedRun.write(reader, prefix, file);
+                files.put(read, file);
+            }
+            return read;
+        } catch (UncheckedIOException e) {
+            throw e.getCause();
+        }
+    }
+
+    /** Moves to the next key; false at the end. */
+    public boolean next() throws IOException {
+        if (opened.isEmpty()) {
+            for (Path file : files.values()) {
+                SortedRun run = new SortedRun(file, opened.size());
+                opened.add(run);
+                advance(run);
+            }
+        }
+        values.clear();
+        while (!runs.isEmpty()
+                && (values.isEmpty() || Arrays.equals(runs.element().key(), key))) {
+            SortedRun run = runs.remove();
+            key = run.key();
+            byte[] value = run.value();
+            values.removeIf(earlier -> Arrays.equals(earlier, value));
+            values.add(value);
+            advance(run);
+        }
+        return !values.isEmpty();
+    }
+
+    private void advance(SortedRun run) throws IOException {
+        if (run.advance()) {
+            runs.add(run);
+        }
+    }
+
+    /** The current key. */
+    public byte[] key() {
+        return key;
+    }
+
+    /** The distinct values of the current key, that of the live replica last. */
+    public List<byte[]> values() {
+        return List.copyOf(values);
+    }
+
+    /** The directory of the temporary files. */
+    public Path temporaryDirectory() {
+        return temporary;
+    }
+
+    @Override
+    public void close() throws IOException {
+        try {
+            // Its tasks delete the files of discarded stores.
+            Threads.end(background);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        for (SortedRun run : opened) {
+            run.close();
+        }
+        DurableFiles.deleteTree(temporary);
+    }
+}

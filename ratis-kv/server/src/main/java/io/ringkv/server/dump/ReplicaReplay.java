@@ -1,0 +1,194 @@
+package io.ringkv.server.dump;
+
+import io.ringkv.common.id.ShardId;
+import io.ringkv.raft.LogPosition;
+import io.ringkv.raft.snapshot.SnapshotDirectory.Snapshot;
+import io.ringkv.raft.storage.ReadOnlyGroup;
+import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.SnapshotFile;
+import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.log.EntryHeader;
+import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.snapshot.SnapshotReader;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds the state of one replica in a temporary store, from its newest valid snapshot and the log after it.
+ *
+ * <p>Invariant: the state is the one after some entry of the replica's log, and that is the last entry unless damage is
+ * reported. Entries that the replica does not know to be committed are applied too, because a follower learns late that
+ * a write was acknowledged.
+ */
+final class ReplicaReplay implements AutoCloseable {
+    private final ReadOnlyGroup files;
+    private final ShardEngines engines;
+    private final Path store;
+    private final IntPredicate isWanted;
+    private final List<String> problems = new ArrayList<>();
+    private @Nullable ShardEngine engine;
+    private int shard;
+    private int incarnation;
+    private long index = -1;
+    private long failedAt = Long.MAX_VALUE;
+    private int stores;
+
+    /** @param isWanted a replica of any other shard is only identified */
+    ReplicaReplay(Path directory, ShardEngines engines, Path store, IntPredicate isWanted) {
+        this.files = new ReadOnlyGroup(directory);
+        this.engines = engines;
+        this.store = store;
+        this.isWanted = isWanted;
+    }
+
+    /**
+     * Reads as much as is readable.
+     *
+     * @return null for a replica of a shard that is not wanted
+     * @throws UncheckedIOException if the temporary store fails
+     */
+    @Nullable
+    DumpedReplica run(Path name) {
+        String damage = replayOrDescribe();
+        if (failedAt != Long.MAX_VALUE) {
+            // An engine that has failed serves no reads, so a second one stops before that entry.
+            close();
+            index = -1;
+            replayOrDescribe();
+        }
+        return isSkipped()
+                ? null
+                : new DumpedReplica(
+                        name,
+                        shard,
+                        incarnation,
+                        index,
+                        engine == null ? 0 : engine.stats().keys(),
+                        damage);
+    }
+
+    /** The state; null if there is none. */
+    @Nullable
+    ShardReader reader() {
+        return engine == null ? null : engine.reader();
+    }
+
+    private boolean isSkipped() {
+        return shard != 0 && !isWanted.test(shard);
+    }
+
+    private @Nullable String replayOrDescribe() {
+        try {
+            return replay();
+        } catch (IOException e) {
+            problems.add("the log cannot be used after entry " + index + ": " + e.getMessage());
+            return String.join("; ", problems);
+        }
+    }
+
+    private @Nullable String replay() throws IOException {
+        List<Snapshot> snapshots = files.snapshots();
+        for (Snapshot snapshot : snapshots) {
+            if (load(snapshot)) {
+                break;
+            }
+        }
+        if (isSkipped()) {
+            return null;
+        }
+        files.replay(index, this::apply);
+        long known = Math.max(
+                files.committedIndex(),
+                snapshots.isEmpty() ? -1 : snapshots.get(0).position().index());
+        if (index >= known) {
+            return null;
+        }
+        problems.add("snapshot and log end at entry " + index + ", but entries up to " + known + " were committed");
+        return String.join("; ", problems);
+    }
+
+    /** Returns false if the snapshot is unusable. */
+    private boolean load(Snapshot snapshot) {
+        SnapshotFile file;
+        try (SnapshotReader reader = SnapshotReader.open(snapshot.file())) {
+            SnapshotHeader header = reader.header();
+            shard = header.shard();
+            incarnation = header.incarnation();
+            if (isSkipped()) {
+                return true;
+            }
+            file = new SnapshotFile(snapshot.file(), header.position(), Files.size(snapshot.file()));
+            // Verified first, so that a failure of loading it is one of the temporary store.
+            engines.verify(new ShardId(shard), incarnation, file);
+        } catch (IOException e) {
+            problems.add(String.valueOf(e.getMessage()));
+            return false;
+        }
+        try {
+            open().load(file);
+        } catch (IOException | EngineFailedException e) {
+            throw new UncheckedIOException(new IOException(e.getMessage(), e));
+        }
+        index = file.position().index();
+        return true;
+    }
+
+    private void apply(LogPosition position, byte @Nullable [] entry) throws IOException {
+        if (position.index() >= failedAt) {
+            return;
+        }
+        try {
+            if (entry != null && engine == null && !isSkipped()) {
+                EntryHeader header = LogEntry.parse(entry).header();
+                shard = header.shard();
+                incarnation = header.incarnation();
+            }
+            if (entry != null && !isSkipped()) {
+                open().apply(new Position(position.term(), position.index()), entry);
+            }
+        } catch (EntryFormatException e) {
+            throw new IOException(e.getMessage(), e);
+        } catch (EngineFailedException e) {
+            IOException cause = new IOException(e.getMessage(), e);
+            if (open().isDamaged()) {
+                throw new UncheckedIOException(cause);
+            }
+            failedAt = position.index();
+            throw cause;
+        }
+        index = position.index();
+    }
+
+    private ShardEngine open() {
+        if (engine == null) {
+            try {
+                engine = engines.open(
+                        new ShardId(shard), incarnation, store.resolve(Integer.toString(stores++)), position -> false);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return engine;
+    }
+
+    /** Discards the temporary store. */
+    @Override
+    public void close() {
+        if (engine != null) {
+            engine.pause();
+            engine.close();
+            engine = null;
+        }
+    }
+}
