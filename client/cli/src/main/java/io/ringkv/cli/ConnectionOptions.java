@@ -27,7 +27,7 @@ public final class ConnectionOptions {
     private @Nullable Duration timeout;
 
     /** Returns the endpoints from the flag, from the environment or the defaults, in that order of precedence. */
-    String endpoints(Map<String, String> environment) {
+    public String endpoints(Map<String, String> environment) {
         if (!endpoints.isBlank()) {
             return endpoints;
         }

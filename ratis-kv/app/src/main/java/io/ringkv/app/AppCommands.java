@@ -20,7 +20,7 @@ public final class AppCommands implements CommandProvider {
     public List<Object> commands() {
         return List.of(
                 ProcessCommand.withSettingFlags(new ServerCommand()),
-                ProcessCommand.withSettingFlags(new ManagerCommand()),
+                ProcessCommand.withSettingFlags(new ManagerCommand()).addSubcommand(new ManagerRecoverCommand()),
                 new DevCommand(),
                 CommandGroup.of("debug", "Read the files of a server.", new DebugDumpCommand()),
                 new CommandLine(new BenchCommand()).addSubcommand(new ServerSweepCommand()),

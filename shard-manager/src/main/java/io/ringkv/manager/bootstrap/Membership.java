@@ -139,6 +139,14 @@ public final class Membership {
         directory.store(directory.identity().asGone());
     }
 
+    /** Gives up the membership of a group that a recovery has replaced. The process then restarts as a standby. */
+    public synchronized void supersede() {
+        if (!directory.identity().isGone()) {
+            isGone();
+            onGone.run();
+        }
+    }
+
     /**
      * Creates and opens an empty log for this manager, which is about to become a member. From then on the leader may
      * make it a voter at any moment, so it must restart with this log or not at all.
@@ -155,6 +163,14 @@ public final class Membership {
             ClusterId cluster, GroupId group, ManagerRecord record, long change, long termFloor) {
         ManagerIdentity identity = directory.identity();
         checkMeant(identity, cluster, record, change);
+        if (identity.isMember() && !group.equals(identity.group())) {
+            // The change is not older than the one for which this log was created, so the caller's group is the later
+            // one.
+            supersede();
+            throw new RingKvException(
+                    ErrorCode.SAFETY_REFUSED,
+                    "Manager " + identity.id() + " has a log of a group that was replaced, and takes a new id");
+        }
         JoinRecord present = identity.joinRecord();
         JoinRecord joinRecord =
                 (present == null ? new JoinRecord(cluster, null, record, 0) : present).prepared(group, record, change);

@@ -6,6 +6,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.admin.StatusReport;
@@ -260,6 +261,19 @@ public final class ManagerControl {
                     new ServerAddresses(member.clientAddress(), member.peerAddress(), member.raftAddress(), "");
             CompletionStage<Applied> unused = propose(new RegisterStandby(member.id(), member.label(), at), 0);
         }
+    }
+
+    /** The servers that may follow another manager group; none unless this manager leads. Control thread only. */
+    public List<ServerRecord> serversNotFollowing() {
+        ClusterController leading = controller;
+        if (leading == null) {
+            return List.of();
+        }
+        return log.state().servers().values().stream()
+                .filter(RegisteredServer::isPresent)
+                .map(RegisteredServer::record)
+                .filter(server -> !leading.isActing() || !leading.detector().isHeard(server.id()))
+                .toList();
     }
 
     /** Whether this manager leads, and no server has reached it for long. Control thread only. */

@@ -27,6 +27,7 @@ import io.ringkv.manager.membership.ManagerHeartbeatSender;
 import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.manager.raft.ManagerRaft;
+import io.ringkv.manager.recovery.GenerationCheck;
 import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
 import io.ringkv.manager.service.CoordinationService;
@@ -168,6 +169,9 @@ public final class ManagerProcess implements AutoCloseable {
         control.start();
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
         Threads.repeat(controlThread, raft::tend, TEND_MILLIS);
+        GenerationCheck generations =
+                new GenerationCheck(raft, control::serversNotFollowing, loops, controlThread, membership::supersede);
+        Threads.repeat(controlThread, generations::tick, GenerationCheck.TICK_MILLIS);
         membership.resume();
         closing.add(RunFile.write(directory.path(), "manager", self().id().toString(), ProcessAddresses.of(self())));
     }

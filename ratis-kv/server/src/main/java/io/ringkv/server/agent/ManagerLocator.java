@@ -50,6 +50,11 @@ final class ManagerLocator {
             }
         }
         others = servers;
+        if (managers.stream()
+                .noneMatch(manager -> HostPort.parse(manager.peerAddress()).equals(leader))) {
+            // It may still lead a group that a recovery has replaced.
+            leader = null;
+        }
     }
 
     boolean knowsManagers() {

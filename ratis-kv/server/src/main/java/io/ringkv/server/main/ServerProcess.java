@@ -34,6 +34,7 @@ import io.ringkv.server.agent.AdminRelay;
 import io.ringkv.server.agent.AgentIdentity;
 import io.ringkv.server.agent.AgentListener;
 import io.ringkv.server.agent.ManagerAgent;
+import io.ringkv.server.agent.ManagerRecoveryService;
 import io.ringkv.server.agent.ServerClusterService;
 import io.ringkv.server.agent.ServerVitals;
 import io.ringkv.server.agent.ShardMapFile;
@@ -162,6 +163,8 @@ public final class ServerProcess implements AutoCloseable {
         PeerContactTimes contacts =
                 Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
         peerListener.serve(
+                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps))
+                        .bindService(),
                 new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked).bindService(),
                 host.node().replicationService(peerLoops.group()));
         startStreams(loops, peerLoops.next(), peerAddresses);

@@ -241,6 +241,11 @@ public final class RatisReplicaHost implements ReplicaHost {
         return losses.list();
     }
 
+    /** The ledger of all replicas. */
+    public ReplicaLedger ledger() {
+        return ledger;
+    }
+
     /** The port that other servers reach this one's Raft on. */
     public int port() {
         return node.port();

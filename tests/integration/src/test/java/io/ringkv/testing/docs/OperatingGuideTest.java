@@ -28,6 +28,7 @@ final class OperatingGuideTest {
             "docs/operating.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",
+            "docs/recovery.md",
             "docs/performance.md",
             "docs/reliability.md");
 
