@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A server takes variables that begin with RINGKV_ for settings, and refuses those it does not know. */
+/** A server takes variables that begin with RINGKV_ for settings, and warns of those it does not know. */
 final class ProcessVariablesTest {
     private static final Pattern VARIABLE = Pattern.compile("RINGKV_[A-Z_]+[A-Z]");
 

@@ -3,8 +3,10 @@ package io.ringkv.process.config;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -36,7 +38,7 @@ public final class ConfigLoader {
 
     /** Creates a loader that logs its warnings. */
     public ConfigLoader(Settings settings) {
-        this(settings, warning -> LOG.warn("event=deprecated-setting {}", warning));
+        this(settings, warning -> LOG.warn("event=setting-warning {}", warning));
     }
 
     /** Creates a loader that passes each warning, as a sentence, to {@code warnings}. */
@@ -63,28 +65,43 @@ public final class ConfigLoader {
     }
 
     /**
-     * Adds the values of environment variables. Names that do not begin with {@code RINGKV_} are ignored.
+     * Adds the values of environment variables. Names that do not begin with {@code RINGKV_} are ignored. A name that
+     * does, but is no setting, causes only a warning, because platforms add variables that the operator did not choose.
      *
      * @param variables all variables, as of {@link System#getenv()}
      * @param foreign tells the names beginning with {@code RINGKV_} that are not settings of this process but of its
      *     launcher or another one
-     * @throws RingKvException {@code UNKNOWN_CONFIG_KEY} for any other name beginning with {@code RINGKV_};
-     *     {@code INVALID_CONFIG_VALUE} if a setting is given under two names
+     * @throws RingKvException {@code INVALID_CONFIG_VALUE} if a setting is given under two names
      */
     public ConfigLoader environment(Map<String, String> variables, Predicate<String> foreign) {
+        List<String> ofServices = new ArrayList<>();
         // In the order of names, so that of two errors always the same one is reported.
         new TreeMap<>(variables).forEach((name, text) -> {
             if (!Setting.isEnvironmentName(name) || foreign.test(name)) {
                 return;
             }
-            Origin origin = new Origin(Origin.Kind.ENVIRONMENT, name);
             Setting<?> setting = settings.byEnvironmentName(name);
-            if (setting == null) {
-                throw unknown(name, origin, settings.nearestEnvironmentName(name));
+            if (ServiceVariables.matches(name, text)) {
+                ofServices.add(printable(name));
+            } else if (setting == null) {
+                String nearest = settings.nearestEnvironmentName(name);
+                warnings.accept(
+                        "Ignoring the unknown variable " + printable(name) + ": this process has no such setting."
+                                + (nearest == null ? "" : " Did you mean " + nearest + "?"));
+            } else {
+                Origin origin = new Origin(Origin.Kind.ENVIRONMENT, name);
+                add(environment, setting, setting.environmentName(), new Given(name, text, origin));
             }
-            add(environment, setting, setting.environmentName(), new Given(name, text, origin));
         });
+        if (!ofServices.isEmpty()) {
+            warnings.accept("Ignoring variables that describe a Kubernetes service or a Docker link: "
+                    + String.join(", ", ofServices) + ".");
+        }
         return this;
+    }
+
+    private static String printable(String name) {
+        return name.replaceAll("\\p{Cc}", "?");
     }
 
     /**

@@ -125,12 +125,6 @@ class ConfigLoaderTest {
                         + " no setting raft.election-timout (from file " + file + " line 3). Did you mean"
                         + " raft.election-timeout?");
         refused(
-                () -> new ConfigLoader(SETTINGS)
-                        .environment(Map.of("RINGKV_SHARD_QUEUESIZE", "1", "RINGKV_ZONE", "z"), name -> false),
-                ErrorCode.UNKNOWN_CONFIG_KEY,
-                "no setting RINGKV_SHARD_QUEUESIZE",
-                "Did you mean RINGKV_SHARD_QUEUE_SIZE?");
-        refused(
                 () -> new ConfigLoader(SETTINGS).flags(Map.of("raft", "5s")),
                 ErrorCode.UNKNOWN_CONFIG_KEY,
                 "Did you mean raft.election-timeout?");

@@ -107,8 +107,8 @@ final class FormerKeysTest {
     void suggestsCurrentNameForMisspelledFormerName() {
         assertThatThrownBy(() -> loader.flags(Map.of("backlog.lenght", "1")))
                 .hasMessageContaining("Did you mean queue.size?");
-        assertThatThrownBy(() -> environment(Map.of("RINGKV_BACKLOG_LENGHT", "1")))
-                .hasMessageContaining("Did you mean RINGKV_QUEUE_SIZE?");
+        environment(Map.of("RINGKV_BACKLOG_LENGHT", "1"));
+        assertThat(warnings).singleElement().asString().contains("Did you mean RINGKV_QUEUE_SIZE?");
     }
 
     @Test

@@ -1,7 +1,10 @@
 package io.ringkv.testing.compat;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.ringkv.common.SourceTree;
 import io.ringkv.manager.main.ManagerSettings;
+import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerSettings;
@@ -45,7 +48,7 @@ final class InterfacesTest {
         load(ManagerSettings.all(), release, "manager-settings.txt");
     }
 
-    /** Loads the release's defaults from each source. The loader throws on an unknown name and an invalid value. */
+    /** Loads the release's defaults from each source. The loader throws on an unknown key and an invalid value. */
     private static void load(Settings settings, Release release, String file) throws IOException {
         new ConfigLoader(settings).file(release.directory().resolve(file)).load();
         for (String line : release.lines(file)) {
@@ -53,9 +56,12 @@ final class InterfacesTest {
             String value = parts[1].replace("\"", "");
             String variable = "RINGKV_" + parts[0].toUpperCase(Locale.ROOT).replaceAll("[.-]", "_");
             new ConfigLoader(settings).flags(Map.of(parts[0], value)).load();
-            new ConfigLoader(settings)
+            Config config = new ConfigLoader(settings)
                     .environment(Map.of(variable, value), name -> false)
                     .load();
+            assertThat(settings.all())
+                    .map(setting -> config.origin(setting).place())
+                    .contains(variable);
         }
     }
 }
