@@ -1,4 +1,4 @@
-/** Changes of files and directories that survive a loss of power. */
+/** Changes of files that survive a loss of power, and what the platform allows and adds. */
 @NullMarked
 package io.ringkv.file;
 

@@ -5,6 +5,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.DirectoryLock;
 import io.ringkv.file.DurableFiles;
+import io.ringkv.file.VolumeEntries;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileAlreadyExistsException;
@@ -86,7 +87,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
         try (Stream<Path> entries = Files.list(path)) {
             entries.map(entry -> String.valueOf(entry.getFileName()))
-                    .filter(name -> !BEFORE_IDENTITY.contains(name))
+                    .filter(name -> !BEFORE_IDENTITY.contains(name) && !VolumeEntries.isOfPlatform(name))
                     .sorted()
                     .findFirst()
                     .ifPresent(name -> {

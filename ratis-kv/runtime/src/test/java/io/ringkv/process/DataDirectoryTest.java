@@ -59,6 +59,22 @@ class DataDirectoryTest {
     }
 
     @Test
+    void takesAFreshVolumeForEmptyAndLeavesItsEntriesAlone() throws IOException {
+        String[] entries = {"lost+found", ".snapshot", "..2026_01_01", "System Volume Information"};
+        for (String entry : entries) {
+            Files.createDirectory(root.resolve(entry));
+        }
+        Files.createSymbolicLink(root.resolve("..data"), Path.of("..2026_01_01"));
+        Path raft = Files.createDirectory(root.resolve("raft"));
+        assertRefused(ErrorCode.DATA_DIRECTORY_FOREIGN, "\"raft\"");
+        Files.delete(raft);
+
+        assertThat(openAndClose(root, "hello")).isEqualTo("hello");
+        assertThat(openAndClose(root, "another")).isEqualTo("hello");
+        assertThat(root.toFile().list()).contains(entries).contains("..data");
+    }
+
+    @Test
     void refusesDataWhoseIdentityWasLost() throws IOException {
         open().close();
         Files.createDirectory(root.resolve("raft"));
