@@ -4,6 +4,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.util.List;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,9 +21,12 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
     private final AtomicInteger refused = new AtomicInteger();
     private final int connectionsMax;
     private final AtomicInteger connections = new AtomicInteger();
+    private final Semaphore shared;
 
-    public LimitedServerChannel(int connectionsMax) {
+    /** @param shared each connection also holds one of these permits, which several channels share */
+    public LimitedServerChannel(int connectionsMax, Semaphore shared) {
         this.connectionsMax = connectionsMax;
+        this.shared = shared;
     }
 
     @Override
@@ -31,15 +35,22 @@ public final class LimitedServerChannel extends NioServerSocketChannel {
         int result = super.doReadMessages(accepted);
         for (int i = accepted.size() - 1; i >= before; i--) {
             Channel connection = (Channel) accepted.get(i);
-            if (connections.incrementAndGet() > connectionsMax) {
+            if (connections.incrementAndGet() > connectionsMax || !shared.tryAcquire()) {
                 connections.decrementAndGet();
                 accepted.remove(i);
                 if (refused.getAndIncrement() % REFUSED_PER_LINE == 0) {
-                    LOG.warn("event=too-many-connections limit={} port={}", connectionsMax, localAddress());
+                    LOG.warn(
+                            "event=too-many-connections limit={} open={} port={}",
+                            connectionsMax,
+                            connections.get(),
+                            localAddress());
                 }
                 connection.unsafe().closeForcibly();
             } else {
-                ChannelFuture unused = connection.closeFuture().addListener(closed -> connections.decrementAndGet());
+                ChannelFuture unused = connection.closeFuture().addListener(closed -> {
+                    connections.decrementAndGet();
+                    shared.release();
+                });
             }
         }
         return result;

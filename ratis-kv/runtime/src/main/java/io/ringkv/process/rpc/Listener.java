@@ -14,6 +14,7 @@ import io.netty.channel.ChannelOption;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.file.ConnectionBudget;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
@@ -24,6 +25,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -41,8 +43,8 @@ public final class Listener implements AutoCloseable {
     private static final long END_MILLIS = 1_000;
     private static final long REQUEST_MILLIS_MAX = 10_000;
 
-    /** Most connections of one listener: each takes memory and a file descriptor, which the log needs too. */
-    private static final int CONNECTIONS_MAX = 4_096;
+    /** One permit for each further connection that the listeners of this process may accept together. */
+    private static final Semaphore PROCESS_CONNECTIONS = new Semaphore(ConnectionBudget.OF_PROCESS.allPorts());
 
     /**
      * Most calls that one connection may have open. A client has a few streams and calls for information; each may hold the
@@ -88,7 +90,8 @@ public final class Listener implements AutoCloseable {
                 .directExecutor()
                 .bossEventLoopGroup(loops.group())
                 .workerEventLoopGroup(loops.group())
-                .channelFactory(() -> new LimitedServerChannel(CONNECTIONS_MAX))
+                .channelFactory(
+                        () -> new LimitedServerChannel(ConnectionBudget.OF_PROCESS.perPort(), PROCESS_CONNECTIONS))
                 .withChildOption(ChannelOption.TCP_NODELAY, true)
                 .flowControlWindow(Channels.FLOW_CONTROL_WINDOW_BYTES)
                 .maxInboundMessageSize(Limits.MAX_FRAME_BYTES)

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.file.ConnectionBudget;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -21,9 +22,6 @@ import org.apache.ratis.thirdparty.io.grpc.netty.NettyServerBuilder;
  * RingKV makes such requests only within the process.
  */
 public final class RaftPort implements GrpcServices.Customizer {
-    /** Each peer uses two, and one more for each snapshot that it is sending. */
-    private static final int CONNECTIONS_MAX = 1_024;
-
     /** Each replica that is a follower has two open calls from its leader. */
     private static final int CALLS_MAX = 16_384;
 
@@ -48,7 +46,7 @@ public final class RaftPort implements GrpcServices.Customizer {
     @Override
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
         interceptors.forEach(builder::intercept);
-        return new ConnectionLimits(CONNECTIONS_MAX, CALLS_MAX)
+        return new ConnectionLimits(ConnectionBudget.OF_PROCESS.perRaftPort(), CALLS_MAX)
                 .applyTo(builder)
                 .intercept(RaftPort::refuseOthers)
                 .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)

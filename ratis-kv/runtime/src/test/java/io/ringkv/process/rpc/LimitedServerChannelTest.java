@@ -13,18 +13,21 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import org.junit.jupiter.api.Test;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class LimitedServerChannelTest {
     private static final int WAIT_MILLIS = 20_000;
     private static final int TRIES = 1_000;
 
-    @Test
-    void closesWhatIsOneTooManyAndTakesOthersWhenOneHasLeft() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"2, 9", "9, 2"})
+    void closesWhatIsOneTooManyAndTakesOthersWhenOneHasLeft(int ofPort, int ofProcess) throws Exception {
         try (EventLoops loops = EventLoops.start(1, "limited")) {
             Channel listener = new ServerBootstrap()
                     .group(loops.group())
-                    .channelFactory(() -> new LimitedServerChannel(2))
+                    .channelFactory(() -> new LimitedServerChannel(ofPort, new Semaphore(ofProcess)))
                     .childHandler(new Greeting())
                     .bind("localhost", 0)
                     .sync()

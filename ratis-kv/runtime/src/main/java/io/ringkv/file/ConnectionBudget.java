@@ -1,0 +1,78 @@
+package io.ringkv.file;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How many incoming connections a process accepts. They must not take the file descriptors that logs and stores need,
+ * nor fill a small heap, because either ends the process.
+ *
+ * @param perPort the limit of each client port and each peer port
+ * @param allPorts the limit of all these ports together, of which a process with several servers has many
+ * @param perRaftPort the limit of each Raft port
+ */
+public record ConnectionBudget(int perPort, int allPorts, int perRaftPort) {
+    private static final Logger LOG = LoggerFactory.getLogger(ConnectionBudget.class);
+
+    private static final int PER_PORT_MAX = 4_096;
+
+    /** Each peer uses two, and one more for each snapshot that it is sending. */
+    private static final int PER_RAFT_PORT_MAX = 1_024;
+
+    /** With fewer, a cluster of three could not work. */
+    private static final int PER_PORT_MIN = 16;
+
+    /** The descriptors of a process without replicas and connections: mostly its libraries and selectors. */
+    private static final int FIXED_FILES = 128;
+
+    /** Several times what an idle connection takes, so that all ports together take a small part of the heap. */
+    private static final long HEAP_BYTES_PER_CONNECTION = 48 * 1024;
+
+    /** The budget of this process. */
+    public static final ConnectionBudget OF_PROCESS = ofProcess();
+
+    /** Leaves at least three eighths of the free descriptors to replicas and outgoing connections. */
+    static ConnectionBudget of(long openFilesMax, long heapBytes) {
+        long free = openFilesMax - FIXED_FILES;
+        long all = Math.min(free / 2, heapBytes / HEAP_BYTES_PER_CONNECTION * 2);
+        return new ConnectionBudget(
+                bounded(all / 2, PER_PORT_MIN, PER_PORT_MAX),
+                bounded(all, 2 * PER_PORT_MIN, Integer.MAX_VALUE),
+                bounded(all / 4, PER_PORT_MIN, PER_RAFT_PORT_MAX));
+    }
+
+    private static int bounded(long value, int least, int most) {
+        return (int) Math.max(least, Math.min(most, value));
+    }
+
+    private static ConnectionBudget ofProcess() {
+        long openFilesMax = openFilesMax();
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        ConnectionBudget budget = of(openFilesMax, heapBytes);
+        if (budget.perPort < PER_PORT_MAX) {
+            LOG.info(
+                    "event=connection-limits-lowered per-port={} raft-port={} open-files={} heap-mib={}",
+                    budget.perPort,
+                    budget.perRaftPort,
+                    openFilesMax,
+                    heapBytes >> 20);
+        }
+        return budget;
+    }
+
+    /** The soft limit, which the JVM has raised to the hard limit; the largest value if there is none or it is unknown. */
+    private static long openFilesMax() {
+        try {
+            long limit = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
+                    ? unix.getMaxFileDescriptorCount()
+                    : 0;
+            return limit > 0 ? limit : Long.MAX_VALUE;
+        } catch (RuntimeException | InternalError | LinkageError e) {
+            // The bean reads the cgroup files, and fails on layouts that its JDK does not expect.
+            LOG.warn("event=open-file-limit-unknown why=\"{}\"", e.toString());
+            return Long.MAX_VALUE;
+        }
+    }
+}
