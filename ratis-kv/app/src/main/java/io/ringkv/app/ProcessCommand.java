@@ -8,6 +8,7 @@ import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.Settings;
+import io.ringkv.raft.workaround.RatisVersion;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -40,6 +41,7 @@ public abstract class ProcessCommand extends RingKvTask {
             "RINGKV_HOME",
             "RINGKV_CLASS_DATA",
             "RINGKV_HEAP",
+            "RINGKV_MEMORY",
             "RINGKV_SMALL",
             "RINGKV_JAVA_OPTS",
             "RINGKV_IN_TERMINAL",
@@ -99,6 +101,7 @@ public abstract class ProcessCommand extends RingKvTask {
 
     @Override
     protected final int run(Console console) throws InterruptedException {
+        RatisVersion.check(); // before the data directory is touched
         RunningProcess process = start(configuration(console));
         CompletableFuture<Integer> end = new CompletableFuture<>();
         AtomicBoolean asked = new AtomicBoolean();

@@ -21,6 +21,7 @@ import io.ringkv.raft.workaround.RaftPort;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.RaftWatchdog;
 import io.ringkv.rpc.support.HostWatch;
+import io.ringkv.raft.workaround.RatisVersion;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -119,6 +120,7 @@ public final class RaftNode implements AutoCloseable {
     static RaftNode start(
             long id, RatisSettings settings, Function<GroupId, LogStateMachine> machines, HostWatch.Lookup names)
             throws IOException {
+        RatisVersion.check();
         takeExitFromRatis();
         checkPortFree(settings.host(), settings.port());
         RaftProperties properties = settings.toProperties();

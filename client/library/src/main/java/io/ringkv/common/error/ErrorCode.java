@@ -61,6 +61,11 @@ public enum ErrorCode {
             123,
             "The session token is malformed or belongs to another cluster.",
             "Start with a new, empty session file."),
+    UNSUPPORTED_LIBRARY(
+            150,
+            CONFIG,
+            "A library has a version that RingKV was not checked against.",
+            "Use only the libraries that came with this release of RingKV."),
 
     NOT_FOUND(200, "The requested object does not exist.", "Check the name."),
     KEY_NOT_FOUND(201, "The key does not exist.", "Check the key if you expected it to exist."),
