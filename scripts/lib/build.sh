@@ -20,9 +20,9 @@ build_alone() { # root, command
   shift
   mkdir -p "$root/target/ringkv"
   (
-    if command -v flock >/dev/null 2>&1 && ! flock -n 8; then
+    if can_lock && ! lock_descriptor -n 8; then
       toolchain_say "waiting for another build of RingKV ..."
-      flock 8
+      lock_descriptor 8
     fi
     "$@" 8>&-
   ) 8>"$root/target/ringkv/lock"
@@ -73,6 +73,6 @@ build_forget_old() { # root
     [ ! -d "$index" ] || old+=("$index")
   done
   for ((index = 0; index < ${#old[@]} - 3; index++)); do
-    grep -qsF "${old[$index]}" /proc/[0-9]*/cmdline || rm -rf "${old[$index]}"
+    any_process_names "${old[$index]}" || rm -rf "${old[$index]}"
   done
 }

@@ -20,9 +20,10 @@ class_data_make() { # distribution, archive
   mkdir -p "$1/cds" 2>/dev/null && [ -w "$1/cds" ] || return 0
   (
     # A second process that gets here at the same time starts without the archive.
-    ! command -v flock >/dev/null 2>&1 || flock -n 7 || exit 0
+    ! can_lock || lock_descriptor -n 7 || exit 0
     [ ! -f "$2" ] || exit 0
     toolchain_say "creating the class data archive for faster startup (once) ..."
+    unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
     limit=()
     ! command -v timeout >/dev/null 2>&1 || limit=(timeout 120)
     # Left over from an interrupted attempt.

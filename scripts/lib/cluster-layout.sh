@@ -2,6 +2,7 @@
 # this file; it uses dir, settings, say and fail of scripts/cluster.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
+# shellcheck disable=SC2207 # bash 3.2 has no mapfile, and IDs contain no blanks
 
 # The settings file is written once, whole, before the first process starts.
 load_settings() {
@@ -37,6 +38,8 @@ environment_names() {
   for name in "${!RINGKV_@}" CLUSTER_SERVER_COMMAND; do
     case "$name" in
       *_TERMINAL | *_PIPE | RINGKV_ENDPOINTS | RINGKV_HOME | RINGKV_CLASS_DATA | RINGKV_TOOLCHAIN_ROOT) ;;
+      # Of Kubernetes services and Docker links. Every process gets its ports as a flag.
+      *_SERVICE_HOST | *_PORT | *_PORT_* | *_NAME | *_ENV_*) ;;
       *) [ -z "${!name:-}" ] || echo "$name" ;;
     esac
   done
@@ -69,7 +72,7 @@ default_timeout() {
 # least three, because otherwise one would hold two of a shard's three replicas.
 default_per_jvm() {
   local cores
-  cores=$(nproc 2>/dev/null || echo 2)
+  cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2)
   if [ "$s_servers" -le $((8 * cores)) ]; then
     echo 1
   elif [ "$s_servers" -lt 30 ]; then
@@ -87,9 +90,11 @@ first_settings() {
   default_timeout
   [ $((s_base_port + 1000 + 10 * (s_managers + s_standbys))) -le 65535 ] || fail "--base-port $s_base_port is too high: manager ports would pass 65535" 2
   [ "$s_servers" -le 100 ] || fail "--servers $s_servers is over the limit of 100 (their ports would run into the managers')" 2
-  if [ -n "$(find "$dir" -mindepth 1 -maxdepth 1 ! -name .lock 2>/dev/null | head -n 1)" ]; then
-    fail "$dir is not empty and holds no cluster: choose another --dir" 2
-  fi
+  # Hidden entries and lost+found come with a new volume, and `destroy` keeps them.
+  local path
+  for path in "$dir"/*; do
+    [ ! -e "$path" ] || [ "$path" = "$dir/lost+found" ] || fail "$dir is not empty and holds no cluster: choose another --dir" 2
+  done
   [ "$networks$disks$clocks$syncs$instructions" = nonononono ] || [ "$s_per_jvm" = 1 ] \
     || fail "--networks, --disks, --clocks, --syncs and --instructions need one process per server and cannot be combined with --per-jvm" 2
   [ "$disks" = no ] || disks_usable || fail "--disks is not possible here"
@@ -136,14 +141,14 @@ all_ids() {
     k=${path##*/m}
     [[ $k != *[!0-9]* ]] || continue # a backup copy, such as m2.bak
     [ "$k" -le "$first" ] || echo "m$k"
-  done | sort -V
+  done | sort -k 1.2n
   for ((k = 1; k <= s_servers; k++)); do echo "s$k"; done
   for path in "$dir"/s[0-9]*; do
     [ -d "$path" ] || continue
     k=${path##*/s}
     [[ $k != *[!0-9]* ]] || continue # a backup copy, such as s2.bak
     [ "$k" -le "$s_servers" ] || echo "s$k"
-  done | sort -V
+  done | sort -k 1.2n
 }
 
 # The process that runs a member: one of its own, unless the first servers share processes.
@@ -169,8 +174,8 @@ members_of() { # process -> the members it runs, a line each
 # Describes the members of a process, such as "s1 to s10".
 describe_members() { # process
   local members
-  mapfile -t members < <(members_of "$1")
-  if [ ${#members[@]} -gt 1 ]; then echo "${members[0]} to ${members[-1]}"; else echo "${members[0]}"; fi
+  members=($(members_of "$1"))
+  if [ ${#members[@]} -gt 1 ]; then echo "${members[0]} to ${members[${#members[@]} - 1]}"; else echo "${members[0]}"; fi
 }
 
 all_processes() {
@@ -185,11 +190,11 @@ name_members() {
   named=()
   for id in "${ids[@]}"; do
     case "$id" in
-      all) mapfile -t -O ${#named[@]} named < <(all_ids) ;;
-      servers) mapfile -t -O ${#named[@]} named < <(all_ids | grep '^s') ;;
-      managers) mapfile -t -O ${#named[@]} named < <(all_ids | grep '^m') ;;
+      all) named+=($(all_ids)) ;;
+      servers) named+=($(all_ids | grep '^s')) ;;
+      managers) named+=($(all_ids | grep '^m')) ;;
       s[0-9]* | m[0-9]*) named+=("$id") ;;
-      p[0-9]*) mapfile -t -O ${#named[@]} named < <(members_of "$id") ;;
+      p[0-9]*) named+=($(members_of "$id")) ;;
       *) fail "'$id' is not a valid ID (expected s1, s2, ..., m1, m2, ..., servers, managers, or all)" 2 ;;
     esac
   done
@@ -198,14 +203,17 @@ name_members() {
 # Sets `chosen` to the processes of the named members, each once. Warns if a process also runs other members, because
 # the command affects them all.
 choose_processes() {
-  local id process others
+  local id process member others
   name_members
   chosen=()
   for id in "${named[@]}"; do
     process=$(process_of "$id")
     case " ${chosen[*]-} " in *" $process "*) continue ;; esac
     chosen+=("$process")
-    others=$(members_of "$process" | grep -vxF "$(printf '%s\n' "${named[@]}")" || true)
+    others=''
+    for member in $(members_of "$process"); do
+      case " ${named[*]} " in *" $member "*) ;; *) others=yes ;; esac
+    done
     [ -z "$others" ] || say "$id shares its process with other servers: this affects $(describe_members "$process")"
   done
 }

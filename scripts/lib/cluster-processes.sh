@@ -3,8 +3,9 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by scripts/cluster
 
-# Sets `found` to the pid of a process, or to nothing. Both the pid and the start time must match the pid file, so that
-# a reused pid is never touched. Avoids forking, because it is polled for many processes.
+# Sets `found` to the pid of a process, or to nothing, and `found_state` to its state as ps shows it. Both the pid and
+# the start time must match the pid file, so that a reused pid is never touched. Avoids forking where there is /proc,
+# because it is polled for many processes.
 find_pid() { # process
   local pid='' started='' stat fields
   found=''
@@ -13,10 +14,14 @@ find_pid() { # process
   if { read -r stat <"/proc/$pid/stat"; } 2>/dev/null; then
     # The command name may hold blanks and parentheses; the start time is the 20th field after it.
     read -r -a fields <<<"${stat##*) }"
-    [ "${fields[0]}" = Z ] || [ "${fields[19]}" != "$started" ] || found=$pid
-  elif [ ! -d /proc/self ]; then
-    [ "$(ps -o lstart= -p "$pid" 2>/dev/null | tr ' ' '_')" != "$started" ] || found=$pid
+    found_state=${fields[0]} stat=${fields[19]}
+  elif [ ! -d /proc/self ] && stat=$(LC_ALL=C TZ=UTC ps -o state= -o lstart= -p "$pid" 2>/dev/null); then
+    read -r -a fields <<<"$stat"
+    found_state=${fields[0]} stat=${fields[*]:1}
+  else
+    return 0
   fi
+  [[ $found_state == Z* ]] || [ "$stat" != "$started" ] || found=$pid
 }
 
 is_running() { # process
@@ -74,7 +79,7 @@ set_default() { # key, variable, value
   [ -n "${!2:-}" ] || arguments+=(-D "$1=$3")
 }
 
-# Servers reject the settings of managers, and vice versa. A name that neither knows is kept, so that both reject it.
+# Servers warn of the settings of managers, and vice versa. A name that neither knows is kept, so that both warn of it.
 unset_foreign_settings() { # process
   local own=$root/conf/server.yaml other=$root/conf/manager.yaml name line
   case "$1" in m*) own=$root/conf/manager.yaml other=$root/conf/server.yaml ;; esac
@@ -86,8 +91,17 @@ unset_foreign_settings() { # process
   done
 }
 
+# Under a memory limit each process would otherwise size its heap as if it were alone.
+share_memory() {
+  local memory_limit count
+  find_memory_limit
+  [ -n "$memory_limit" ] && [ -z "${RINGKV_MEMORY:-}" ] || return 0
+  count=$(all_processes | wc -l)
+  export RINGKV_MEMORY=$((memory_limit / count))m
+}
+
 launch() { # process: start it unless it runs
-  local id=$1 arguments small=${RINGKV_SMALL:-} within=() preloaded='' process_env=()
+  local id=$1 arguments small=${RINGKV_SMALL:-} session=(setsid) within=() preloaded='' process_env=()
   ! is_running "$id" || return 0
   mkdir -p "$dir/$id"
   rm -f "$dir/$id/pid"
@@ -100,28 +114,32 @@ launch() { # process: start it unless it runs
   [ -z "$s_network" ] || within=(nsenter "--net=/run/netns/$(namespace_of "$id")")
   [ $((s_servers / s_per_jvm)) -le 8 ] || small=yes
   # The child writes its pid file before it execs, so that an interrupted `up` leaves no unknown process. Its own
-  # session keeps the terminal's Ctrl-C away from it.
+  # session keeps the terminal's Ctrl-C away from it. Without setsid, job control gives it a process group of its own.
+  command -v setsid >/dev/null 2>&1 || { session=(); set -m; }
   (
     exec 9>&- # the lock of this script is not inherited
+    [ ${#session[@]} -gt 0 ] || trap '' HUP
     unset_foreign_settings "$id"
+    share_memory
     [ -z "$small" ] || export RINGKV_SMALL=$small
     # While a hundred shards elect their leaders, the managers' C2 JIT compilers would take a third of two cores.
     case "$id" in m*) [ "$s_servers" -le 8 ] || export RINGKV_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${RINGKV_JAVA_OPTS:-}" ;; esac
     # shellcheck disable=SC2016
-    exec setsid bash -c '
+    exec "${session[@]}" bash -c '
       file=$1; shift
       stat=$(cat /proc/$$/stat 2>/dev/null) && { set -f; fields=(${stat##*) }); started=${fields[19]}; } \
-        || started=$(ps -o lstart= -p $$ | tr " " "_")
+        || { fields=($(LC_ALL=C TZ=UTC ps -o lstart= -p $$)); started=${fields[*]}; }
       echo "$$ $started" >"$file.new" && mv "$file.new" "$file"
       exec "$@"
     ' launch "$dir/$id/pid" "${within[@]}" "${process_env[@]}" "$ringkv" "${arguments[@]}"
   ) </dev/null >>"$dir/$id/log" 2>&1 &
   disown
+  set +m
 }
 
 # Whether the process has ended because its member is no part of the cluster any more.
 was_removed() { # process
-  ! is_running "$1" && tail -n 5 "$dir/$1/log" 2>/dev/null | grep -q '^\(SERVER\|MANAGER\)_REMOVED: '
+  ! is_running "$1" && tail -n 5 "$dir/$1/log" 2>/dev/null | grep -qE '^(SERVER|MANAGER)_REMOVED: '
 }
 
 await_pid_file() { # process: until the child has written its pid file, for at most 10 s

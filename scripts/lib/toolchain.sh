@@ -1,6 +1,9 @@
 # Finds the JDK and Maven that RingKV needs; installs what is missing where it knows how. To be sourced.
 # shellcheck shell=bash
 
+# shellcheck source=scripts/lib/portable.sh
+. "${BASH_SOURCE[0]%/*}/portable.sh"
+
 # The root directory in which to look for tools and /etc/os-release; tests set it.
 readonly TOOLCHAIN_ROOT=${RINGKV_TOOLCHAIN_ROOT:-}
 readonly RINGKV_JAVA_MINIMUM=17
@@ -42,6 +45,11 @@ toolchain_usable() { # java home, tool
 toolchain_home_of() { # program
   local path target
   path=$(command -v "$1" 2>/dev/null) || return 0
+  # On macOS the programs in /usr/bin are stubs that belong to no installation.
+  if [ "$path" = "$TOOLCHAIN_ROOT/usr/bin/$1" ] && [ -x "$TOOLCHAIN_ROOT/usr/libexec/java_home" ]; then
+    "$TOOLCHAIN_ROOT/usr/libexec/java_home" 2>/dev/null || true
+    return 0
+  fi
   while [ -L "$path" ]; do
     target=$(readlink "$path")
     case "$target" in

@@ -5,12 +5,15 @@ import io.ringkv.cli.Main;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.Words;
 import io.ringkv.cli.bench.CommandScript;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jline.reader.EndOfFileException;
 import org.jline.reader.LineReader;
@@ -72,6 +75,13 @@ public final class DevCommand extends RingKvTask {
 
     @Override
     protected int run(Console console) throws IOException {
+        Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
+        if (data == null && !Files.isWritable(temporary)) {
+            throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
+                    .sentence("The temporary directory " + temporary + " is not writable")
+                    .advice("Name a writable directory with --data or TMPDIR")
+                    .build();
+        }
         EmbeddedClusterOptions options =
                 EmbeddedClusterOptions.ofServers(servers).withManagers(managers).withShards(shards);
         try (EmbeddedCluster cluster =

@@ -33,6 +33,9 @@ public record MemoryBudget(long heapBytes, long directBytes) {
     /** A smaller budget is raised to this, so that a server can always hold a few replicas. */
     private static final long HEAP_BYTES_MIN = 32 * MIB;
 
+    /** What a process keeps for the network if an eighth of its direct memory is less, as in a small container. */
+    private static final long NETWORK_DIRECT_BYTES_MIN = 32 * MIB;
+
     /** Leaves room for the largest request frame. */
     private static final long REQUEST_BYTES_MIN = 8 * MIB;
 
@@ -52,7 +55,9 @@ public record MemoryBudget(long heapBytes, long directBytes) {
     public static MemoryBudget of(long configuredBytes, long maxHeapBytes, long maxDirectBytes) {
         long wanted = configuredBytes == 0 ? maxHeapBytes : Math.max(HEAP_BYTES_MIN, configuredBytes);
         long heap = Math.min(wanted, maxHeapBytes);
-        return new MemoryBudget(heap, Math.max(1, (long) (maxDirectBytes * ((double) heap / maxHeapBytes))));
+        long forReplicas = Math.max(maxDirectBytes / 2, maxDirectBytes - NETWORK_DIRECT_BYTES_MIN);
+        long direct = Math.min(maxDirectBytes, forReplicas / 7 * 8);
+        return new MemoryBudget(heap, Math.max(1, (long) (direct * ((double) heap / maxHeapBytes))));
     }
 
     /** The limit of all write buffers together. */

@@ -39,6 +39,12 @@ class MemoryBudgetTest {
                 .isLessThanOrEqualTo(heap * MIB / 4 * 3);
     }
 
+    @ParameterizedTest
+    @CsvSource({"64, 7", "140, 26", "256, 55"})
+    void replicasLeaveTheNetworkItsDirectMemoryInASmallContainer(long direct, int replicas) {
+        assertThat(MemoryBudget.of(0, 1024 * MIB, direct * MIB).replicasMax()).isEqualTo(replicas);
+    }
+
     @Test
     void aConfiguredBudgetIsBoundedAndGetsItsShareOfDirectMemory() {
         assertThat(MemoryBudget.of(256 * MIB, 1024 * MIB, 8192 * MIB))

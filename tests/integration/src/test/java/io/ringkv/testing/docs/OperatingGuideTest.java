@@ -25,6 +25,7 @@ final class OperatingGuideTest {
     private static final List<String> PAGES = List.of(
             "README.md",
             "docs/cli.md",
+            "docs/deploying.md",
             "docs/operating.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",

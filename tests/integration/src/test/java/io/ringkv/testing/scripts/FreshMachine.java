@@ -42,6 +42,7 @@ final class FreshMachine {
             "mv",
             "readlink",
             "rm",
+            "rmdir",
             "sed",
             "setsid",
             "sh",
@@ -151,6 +152,19 @@ final class FreshMachine {
         Files.deleteIfExists(file);
         Files.writeString(file, text);
         assertThat(file.toFile().setExecutable(true)).isTrue();
+    }
+
+    /** Writes a file of the machine, such as {@code proc/meminfo}. */
+    FreshMachine file(String name, String text) throws IOException {
+        Files.createDirectories(root.resolve(name).resolveSibling(""));
+        Files.writeString(root.resolve(name), text);
+        return this;
+    }
+
+    /** Takes a program off the PATH. */
+    FreshMachine without(String tool) throws IOException {
+        Files.delete(programs.resolve(tool));
+        return this;
     }
 
     /** Sets a variable for the scripts. */

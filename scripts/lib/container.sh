@@ -1,0 +1,121 @@
+# Adapts the JVM's options to the platform: its memory limit, the options that it sets itself, and its temporary
+# directory. To be sourced. It starts no program, because every command runs it. See docs/deploying.md.
+# shellcheck shell=bash
+
+# Sets `mib` to a size as the JVM reads it, such as 512m or 2g; fails for anything else.
+to_mib() { # size
+  local number=${1%[kKmMgGtT]}
+  case "$number" in '' | *[!0-9]*) return 1 ;; esac
+  case "${1#"$number"}" in
+    '') mib=$((10#$number >> 20)) ;;
+    [kK]) mib=$((10#$number >> 10)) ;;
+    [mM]) mib=$((10#$number)) ;;
+    [gG]) mib=$((10#$number << 10)) ;;
+    *) mib=$((10#$number << 20)) ;;
+  esac
+}
+
+# Sets `memory_limit` to the lowest limit, in MiB, of this process's cgroup and its ancestors; to nothing if there is none
+# below the machine's memory. A container sees its own cgroup at the root of the mount, whatever path /proc names.
+find_memory_limit() {
+  local base=${RINGKV_TOOLCHAIN_ROOT:-} controllers path mount file value lowest mib
+  memory_limit=''
+  { read -r _ value _ <"$base/proc/meminfo"; } 2>/dev/null && to_mib "${value}k" || return 0
+  lowest=$mib
+  [ -r "$base/proc/self/cgroup" ] || return 0
+  while IFS=: read -r _ controllers path; do
+    case ",$controllers," in
+      ,,) mount=$base/sys/fs/cgroup ;;
+      *,memory,*) mount=$base/sys/fs/cgroup/memory ;;
+      *) continue ;;
+    esac
+    while :; do
+      for file in memory.max memory.high memory.limit_in_bytes; do
+        if { read -r value <"$mount$path/$file"; } 2>/dev/null && to_mib "$value" && [ "$mib" -lt "$lowest" ]; then
+          lowest=$mib memory_limit=$mib
+        fi
+      done
+      [[ $path == */* ]] || break
+      path=${path%/*}
+    done
+  done <"$base/proc/self/cgroup"
+}
+
+# Sets `mib` to the size in the last of these options that has the prefix; fails if there is none.
+last_size() { # prefix, options
+  local prefix=$1 option size=''
+  shift
+  for option in "$@"; do
+    case "$option" in "$prefix"*) size=${option#"$prefix"} ;; esac
+  done
+  to_mib "$size"
+}
+
+# Divides the memory limit. The JVM itself gets 160 MiB, and threads and the page cache get a fifth of the rest.
+fit_memory() { # command; adds to `options`
+  local usable heap direct mib
+  usable=$(((memory_limit - 160) * 4 / 5))
+  case "$1" in
+    # The log buffers of replicas are in direct memory.
+    server | servers | small-server | dev) heap=$((usable / 2)) ;;
+    *) heap=$((usable * 3 / 4)) ;;
+  esac
+  heap=$((heap < 64 ? 64 : heap > 8192 ? 8192 : heap))
+  case "$1" in
+    server | servers | manager) ;;
+    *) if last_size -Xmx "${options[@]}" && [ "$mib" -lt "$heap" ]; then heap=$mib; fi ;;
+  esac
+  [ -n "${RINGKV_HEAP:-}" ] || options+=("-Xmx${heap}m")
+  # shellcheck disable=SC2086
+  if last_size -Xmx "${options[@]}" ${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}; then heap=$mib; fi
+  direct=$((usable - heap))
+  direct=$((direct < 64 ? 64 : direct > 8192 ? 8192 : direct))
+  options+=("-XX:MaxDirectMemorySize=${direct}m")
+  case "$1" in
+    server | servers | small-server | manager)
+      [ $((160 + heap + direct)) -le "$memory_limit" ] || echo "ringkv: warning: a heap of $heap MiB, $direct MiB of direct" \
+        "memory and the JVM may not fit into the memory limit of $memory_limit MiB; the kernel may kill this process" >&2
+      ;;
+  esac
+}
+
+# The JVM refuses to start with two collectors, or with an initial heap above the maximum.
+avoid_conflicts() { # changes `options`
+  local before="${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" after="${RINGKV_JAVA_OPTS:-} ${_JAVA_OPTIONS:-}"
+  local collector='-XX:\+Use(Serial|Parallel|G1|Z|Shenandoah|Epsilon)GC' option kept=() heap mib
+  if [[ "$before $after" =~ $collector ]]; then
+    for option in "${options[@]}"; do [[ $option =~ $collector ]] || kept+=("$option"); done
+    options=("${kept[@]}")
+  fi
+  # shellcheck disable=SC2086
+  last_size -Xmx "${options[@]}" $after || return 0
+  heap=$mib
+  # shellcheck disable=SC2086
+  if last_size -Xms $before "${options[@]}" && [ "$mib" -gt "$heap" ]; then options+=("-Xms${heap}m"); fi
+  # A young generation that was meant for a larger heap would leave no room for the old one.
+  # shellcheck disable=SC2086
+  if last_size -Xmn $before "${options[@]}" && [ "$mib" -gt $((heap / 2)) ]; then options+=("-Xmn$((heap / 3))m"); fi
+}
+
+# Java ignores TMPDIR, and /tmp is not writable on a read-only root file system.
+choose_temporary_directory() { # adds to `options`
+  [ ! -w "${RINGKV_TOOLCHAIN_ROOT:-}/tmp" ] && [ -w "${TMPDIR:-}" ] || return 0
+  [[ "${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-}" == *-Djava.io.tmpdir=* ]] || options+=("-Djava.io.tmpdir=$TMPDIR")
+}
+
+# Changes `options`, which hold the defaults for a machine without limits. Of two options the JVM takes the later one.
+fit_to_platform() { # command
+  local memory_limit mib
+  if [ -z "${RINGKV_MEMORY:-}" ]; then
+    find_memory_limit
+  elif to_mib "$RINGKV_MEMORY" && [ "$mib" -gt 0 ]; then
+    memory_limit=$mib
+  else
+    echo "INVALID_CONFIG_VALUE: RINGKV_MEMORY must be a size such as 512m or 4g." >&2
+    return 1
+  fi
+  unset RINGKV_MEMORY # it is the memory of this process, not of those that it starts
+  [ -z "$memory_limit" ] || fit_memory "$1"
+  avoid_conflicts
+  choose_temporary_directory
+}

@@ -1,0 +1,139 @@
+package io.ringkv.testing.scripts;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.testing.scripts.FreshMachine.Finished;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The options that the launcher gives to a stand-in for Java, under made-up cgroup files. */
+@EnabledOnOs(OS.LINUX)
+@Tag("system")
+final class ContainerScriptIT {
+    private static final String HEAP = "-Xmx";
+    private static final String DIRECT = "-XX:MaxDirectMemorySize=";
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit
+    private Path directory;
+
+    @SuppressWarnings("NullAway.Init") // set before each test
+    private FreshMachine machine;
+
+    @BeforeEach
+    void haveAMachineOf64GiB() throws IOException {
+        Files.createDirectories(directory.resolve("home/lib"));
+        machine = new FreshMachine(directory, "ID=debian\n", 0)
+                .workingPackages()
+                .variable("RINGKV_HOME", directory.resolve("home").toString())
+                .file("proc/meminfo", "MemTotal:       67108864 kB\n");
+    }
+
+    @Test
+    void keepsTheDefaultsWithoutALimit() throws Exception {
+        machine.file("proc/self/cgroup", "4:memory:/\n0::/\n")
+                .file("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n")
+                .file("sys/fs/cgroup/memory.max", "max\n");
+
+        assertThat(effective("server", HEAP, DIRECT)).containsExactly("1g", "8g");
+        assertThat(effective("manager", HEAP)).containsExactly("256m");
+    }
+
+    @Test
+    void followsTheLowestLimitOfACgroupAndItsAncestors() throws Exception {
+        machine.file("proc/self/cgroup", "0::/system.slice/ringkv.service\n")
+                .file("sys/fs/cgroup/system.slice/ringkv.service/memory.max", "8589934592\n")
+                .file("sys/fs/cgroup/system.slice/memory.max", "536870912\n");
+
+        assertThat(effective("server", HEAP, DIRECT)).containsExactly("140m", "141m");
+        assertThat(effective("manager", HEAP, DIRECT)).containsExactly("210m", "71m");
+        assertThat(effective("import", HEAP)).containsExactly("210m");
+    }
+
+    @Test
+    void onlyServersAndManagersGrowWithALargeContainerOfCgroupV1() throws Exception {
+        machine.file("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n4:memory:/docker/1\n")
+                .file("sys/fs/cgroup/memory/memory.limit_in_bytes", "4294967296\n");
+
+        assertThat(effective("server", HEAP, DIRECT)).containsExactly("1574m", "1574m");
+        assertThat(effective("get", HEAP)).containsExactly("512m");
+    }
+
+    @Test
+    void aGivenHeapStaysAndOneThatCannotFitIsPointedOut() throws Exception {
+        machine.variable("RINGKV_MEMORY", "2g").variable("RINGKV_HEAP", "1g");
+        assertThat(effective("server", HEAP, DIRECT)).containsExactly("1g", "486m");
+
+        assertThat(machine.variable("RINGKV_HEAP", "2g").run("ringkv", "server").err())
+                .contains("may not fit into the memory limit of 2048 MiB");
+
+        Finished invalid = machine.variable("RINGKV_MEMORY", "plenty").run("ringkv", "server");
+        assertThat(invalid.exitCode()).isEqualTo(78);
+        assertThat(invalid.err()).contains("RINGKV_MEMORY must be a size");
+    }
+
+    @Test
+    void givesNoOptionThatContradictsThoseOfThePlatform() throws Exception {
+        machine.variable("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC -Xms3g");
+
+        assertThat(options("lab")).noneMatch(option -> option.matches("-XX:.Use.*GC"));
+        assertThat(effective("lab", HEAP, "-Xms")).containsExactly("2g", "2048m");
+        machine.variable("_JAVA_OPTIONS", "-Xmx24m");
+        assertThat(effective("server", "-Xms")).containsExactly("24m");
+    }
+
+    @Test
+    void usesTmpdirOnlyIfTmpIsNotWritable() throws Exception {
+        assertThat(effective("dev", "-Djava.io.tmpdir=")).containsExactly(directory.toString());
+
+        machine.file("tmp/file", "");
+        assertThat(options("dev")).noneMatch(option -> option.startsWith("-Djava.io.tmpdir="));
+    }
+
+    @Test
+    void theProcessesOfAClusterShareTheLimit() throws Exception {
+        machine.file("proc/self/cgroup", "0::/\n")
+                .file("sys/fs/cgroup/memory.max", "2147483648\n")
+                .script("ringkv", """
+                        case "$1" in
+                          server | manager) echo "$RINGKV_MEMORY" >"$1"; exec sleep 600 ;;
+                          status) until [ -s server ] && [ -s manager ]; do sleep 0.05; done ;;
+                        esac
+                        """);
+        try {
+            Finished up = machine.run("cluster", "up", "--servers", "1", "--managers", "1");
+
+            assertThat(up.exitCode()).as(up.err()).isZero();
+        } finally {
+            machine.run("cluster", "destroy", "--yes");
+        }
+
+        assertThat(directory.resolve("tree/server")).hasContent("1024m");
+    }
+
+    /** The values that the JVM would take: of two options, the later one. */
+    private List<String> effective(String command, String... prefixes) throws Exception {
+        List<String> options = options(command);
+        return List.of(prefixes).stream()
+                .map(prefix -> options.stream()
+                        .filter(option -> option.startsWith(prefix))
+                        .map(option -> option.substring(prefix.length()))
+                        .reduce("none", (earlier, later) -> later))
+                .toList();
+    }
+
+    private List<String> options(String command) throws Exception {
+        Finished finished = machine.run("ringkv", command);
+        assertThat(finished.exitCode()).as(finished.err()).isZero();
+        List<String> calls = machine.calls();
+        return List.of(calls.get(calls.size() - 1).split(" ", -1));
+    }
+}
