@@ -27,7 +27,7 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort) {
     /** The descriptors of a process without replicas and connections: mostly its libraries and selectors. */
     private static final int FIXED_FILES = 128;
 
-    /** Several times what an idle connection takes, so that all ports together take a small part of the heap. */
+    /** An allowance for each connection, which only lowers the limits of a small heap. */
     private static final long HEAP_BYTES_PER_CONNECTION = 48 * 1024;
 
     /** The budget of this process. */
