@@ -64,14 +64,15 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
     <japicmp.version>0.23.1</japicmp.version>
-    <jline.version>3.29.0</jline.version>
+    <jline.version>3.30.17</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <kotlin.version>1.9.25</kotlin.version>
     <logback.version>1.5.38</logback.version>
-    <lz4.version>1.3.0</lz4.version>
+    <lz4.version>1.14.1</lz4.version>
     <mapdb.version>3.1.0</mapdb.version>
     <micrometer.version>1.17.2</micrometer.version>
+    <netty.version>4.2.21.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
@@ -95,6 +96,13 @@
         <groupId>io.grpc</groupId>
         <artifactId>grpc-bom</artifactId>
         <version>${grpc.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>${netty.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -165,6 +173,11 @@
         <version>${project.version}</version>
       </dependency>
 
+      <dependency>
+        <groupId>at.yawk.lz4</groupId>
+        <artifactId>lz4-java</artifactId>
+        <version>${lz4.version}</version>
+      </dependency>
       <dependency>
         <groupId>ch.qos.logback</groupId>
         <artifactId>logback-classic</artifactId>
@@ -299,11 +312,6 @@
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>net.jpountz.lz4</groupId>
-        <artifactId>lz4</artifactId>
-        <version>${lz4.version}</version>
       </dependency>
       <dependency>
         <groupId>org.eclipse.collections</groupId>
@@ -493,6 +501,9 @@
                       <exclude>org.mockito:*</exclude>
                       <!-- Its licence restricts who may use it. -->
                       <exclude>net.jqwik:*</exclude>
+                      <!-- Discontinued; at.yawk.lz4:lz4-java has the same packages. -->
+                      <exclude>net.jpountz.lz4:*</exclude>
+                      <exclude>org.lz4:*</exclude>
                       <!-- One logging API. -->
                       <exclude>commons-logging:commons-logging</exclude>
                       <exclude>log4j:*</exclude>
