@@ -4,13 +4,13 @@ package io.ringkv.server.storage.mapdb;
  * Options for the growth of store files.
  *
  * @param growthBytes a file grows by so much at a time; a power of two, 1 MiB or more. An empty shard takes that much
- *     disk space
+ *     disk space, and at least 2 MiB
  * @param reserveBytes free space that growth of stores leaves on the disk, so that the Raft log can go on
  */
 public record MapDbOptions(int growthBytes, long reserveBytes) {
 
-    /** Steps of 4 MiB; 64 MiB stay free. */
-    public static final MapDbOptions DEFAULTS = new MapDbOptions(4 << 20, 64L << 20);
+    /** Steps of 1 MiB; 64 MiB stay free. */
+    public static final MapDbOptions DEFAULTS = new MapDbOptions(1 << 20, 64L << 20);
 
     private static final int MIN_GROWTH_BYTES = 1 << 20;
 
