@@ -19,6 +19,7 @@ import io.ringkv.server.storage.snapshot.StateDamagedException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
@@ -165,6 +166,11 @@ final class ReplicaEngine implements ShardEngine {
         } finally {
             lock.unlock();
         }
+    }
+
+    @Override
+    public CompletableFuture<Void> shrinkStore() {
+        return snapshots.requestShrink();
     }
 
     @Override

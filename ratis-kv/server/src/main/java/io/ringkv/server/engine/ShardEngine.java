@@ -5,6 +5,7 @@ import io.ringkv.server.shard.Position;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,17 @@ public interface ShardEngine extends AutoCloseable {
      */
     @Nullable
     SnapshotFile pollSnapshot(Path directory) throws IOException, EngineFailedException;
+
+    /**
+     * Has the store rebuilt from the next snapshot that starts, if that would make it smaller. May be called from any
+     * thread.
+     *
+     * @return completes when the old store is deleted or is small enough, or with the {@link IOException} that says why
+     *     it stays; possibly never if the engine closes or fails first
+     */
+    default CompletableFuture<Void> shrinkStore() {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** Cancels the running snapshot, leaving no file. Never blocks; may be called from any thread. */
     default void giveUpSnapshot() {}

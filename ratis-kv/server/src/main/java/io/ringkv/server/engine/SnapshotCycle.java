@@ -6,7 +6,9 @@ import io.ringkv.server.storage.ReplicaDirectory;
 import io.ringkv.server.storage.snapshot.SnapshotContents;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -15,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the snapshot phases of one engine: idle, writing from the frozen store, draining the overlay, and idle again.
  *
- * <p>Used under the engine's lock, except for {@link #cancel}.
+ * <p>Used under the engine's lock, except for {@link #cancel} and {@link #requestShrink}.
  */
 final class SnapshotCycle {
 
@@ -44,6 +46,12 @@ final class SnapshotCycle {
     private boolean hasWaited;
 
     private volatile boolean heldUp;
+
+    /** A request for a smaller store, which the next snapshot takes up. */
+    private final AtomicReference<@Nullable CompletableFuture<Void>> shrinkRequest = new AtomicReference<>();
+
+    /** The request for which the running snapshot rebuilds the store. */
+    private @Nullable CompletableFuture<Void> shrinking;
 
     SnapshotCycle(Identity identity, Services services, ReplicaDirectory directory) {
         this.identity = identity;
@@ -92,15 +100,46 @@ final class SnapshotCycle {
 
     private SnapshotTask newTask(SnapshotContents contents, LayeredStore layers, Path outbox) {
         StoreHandle base = layers.layers().store();
-        boolean isFragmented = base.isFragmented(contents.keys(), contents.dataBytes());
-        StoreRebuild rebuild = isFragmented && services.permit().allowsRebuild(contents.dataBytes())
-                ? new StoreRebuild(identity, services, directory.newStoreFile())
-                : null;
+        long bytes = contents.dataBytes();
+        shrinking = takeShrinkRequest(base, bytes);
+        boolean rebuilds = shrinking != null
+                || (base.isFragmented(contents.keys(), bytes)
+                        && services.permit().allowsRebuild(bytes));
+        StoreRebuild rebuild = rebuilds ? new StoreRebuild(identity, services, directory.newStoreFile()) : null;
         SnapshotTask created = new SnapshotTask(contents, layers.freeze(), outbox, rebuild, services.permit()::release);
         if (!base.acquire()) {
             throw new IllegalStateException("The store in use was retired.");
         }
         return created;
+    }
+
+    /** See {@link ShardEngine#shrinkStore}. */
+    CompletableFuture<Void> requestShrink() {
+        CompletableFuture<Void> request = new CompletableFuture<>();
+        CompletableFuture<Void> earlier = shrinkRequest.compareAndExchange(null, request);
+        return earlier == null ? request : earlier;
+    }
+
+    /** Returns the pending request if the store is to be rebuilt for it, and otherwise answers it. */
+    private @Nullable CompletableFuture<Void> takeShrinkRequest(StoreHandle store, long dataBytes) {
+        CompletableFuture<Void> request = shrinkRequest.getAndSet(null);
+        if (request == null) {
+            return null;
+        }
+        if (!store.canShrink(dataBytes)) {
+            request.complete(null);
+        } else if (!services.permit().hasRoomForRebuild(dataBytes)) {
+            request.completeExceptionally(services.permit().noRoomForRebuild(dataBytes));
+        }
+        return request.isDone() ? null : request;
+    }
+
+    private void failShrinking() {
+        if (shrinking != null) {
+            shrinking.completeExceptionally(
+                    new IOException("The rebuild of the store failed, or was cancelled because it held up writes"));
+            shrinking = null;
+        }
     }
 
     /**
@@ -129,6 +168,7 @@ final class SnapshotCycle {
                 former = layers.exchangeStore(rebuilt);
                 return true;
             }
+            failShrinking();
         }
         return false;
     }
@@ -136,12 +176,20 @@ final class SnapshotCycle {
     /** Call this once readers see the new layers. The old store is deleted in the background, because large files take long. */
     void rearranged() {
         StoreHandle unused = former;
+        CompletableFuture<Void> request = shrinking;
         former = null;
+        shrinking = null;
         if (unused != null) {
-            try {
-                services.background().execute(unused::discardWhenUnused);
-            } catch (RejectedExecutionException | OutOfMemoryError e) {
+            Runnable delete = () -> {
                 unused.discardWhenUnused();
+                if (request != null) {
+                    request.complete(null);
+                }
+            };
+            try {
+                services.background().execute(delete);
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
+                delete.run();
             }
         }
     }
@@ -228,6 +276,7 @@ final class SnapshotCycle {
     void forget() {
         cancel();
         task = null;
+        failShrinking();
         SnapshotFile unwanted = finished;
         if (unwanted != null) {
             unwanted.discard();

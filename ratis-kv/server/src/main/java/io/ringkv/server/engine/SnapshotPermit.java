@@ -19,6 +19,15 @@ public final class SnapshotPermit {
      */
     private static final int ROOM_FOR_REBUILD = 4;
 
+    /** The disk has too little free space for a snapshot or a new store. */
+    public static final class NoSpaceException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        NoSpaceException(String message) {
+            super(message);
+        }
+    }
+
     private final DiskSpace space;
     private final long reserveBytes;
     private final AtomicBoolean taken = new AtomicBoolean();
@@ -51,7 +60,7 @@ public final class SnapshotPermit {
         }
         if (!hasRoom(bytes)) {
             release();
-            throw new IOException("A snapshot of " + bytes + " bytes would leave less than " + reserveBytes
+            throw new NoSpaceException("A snapshot of " + bytes + " bytes would leave less than " + reserveBytes
                     + " bytes free on the disk");
         }
         return true;
@@ -81,8 +90,18 @@ public final class SnapshotPermit {
      * @param bytes size of the state
      */
     boolean allowsRebuild(long bytes) {
-        return space.totalBytes() == 0
-                || (!space.isReadOnly() && space.freeBytes() - ROOM_FOR_REBUILD * bytes >= reserveBytes);
+        return !space.isReadOnly() && hasRoomForRebuild(bytes);
+    }
+
+    /** The same for a compaction, which must also work on a read-only server. */
+    boolean hasRoomForRebuild(long bytes) {
+        return space.totalBytes() == 0 || space.freeBytes() - ROOM_FOR_REBUILD * bytes >= reserveBytes;
+    }
+
+    /** Says why {@link #hasRoomForRebuild} is false. */
+    NoSpaceException noRoomForRebuild(long bytes) {
+        return new NoSpaceException("Rebuilding the store needs " + (ROOM_FOR_REBUILD * bytes + reserveBytes)
+                + " free bytes on the disk, which has " + space.freeBytes());
     }
 
     /** Releases the permit. */

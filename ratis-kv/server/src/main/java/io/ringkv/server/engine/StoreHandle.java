@@ -23,6 +23,9 @@ final class StoreHandle {
     /** Number of removed keys that is always tolerated. A scan skips the remains of three million in about a second. */
     private static final long TOLERATED_REMOVALS = 1_000_000;
 
+    /** The size of an empty store. */
+    private static final long EMPTY_FILE_BYTES = 2L << 20;
+
     private final ShardStore store;
     private final Path file;
     private final Executor background;
@@ -109,6 +112,11 @@ final class StoreHandle {
      */
     static boolean isMostlyEmpty(long fileBytes, long dataBytes) {
         return fileBytes > TOLERATED_FILE_BYTES + MAX_FILE_TO_DATA_RATIO * dataBytes;
+    }
+
+    /** Whether the file is so much larger than its data that a compaction should rebuild it. */
+    boolean canShrink(long dataBytes) {
+        return store.fileBytes() > EMPTY_FILE_BYTES + dataBytes + dataBytes / 4;
     }
 
     /** Closes and deletes the store once it has no users. The owner must not use it after this call. */

@@ -11,6 +11,7 @@ import io.ringkv.server.shard.Position;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** An engine that delegates to another. Each subclass introduces one bug. */
@@ -54,6 +55,11 @@ class ForwardingEngine implements ShardEngine {
     @Override
     public void load(SnapshotFile snapshot) throws IOException, EngineFailedException {
         real.load(snapshot);
+    }
+
+    @Override
+    public CompletableFuture<Void> shrinkStore() {
+        return real.shrinkStore();
     }
 
     @Override

@@ -1,0 +1,105 @@
+package io.ringkv.server.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.MessageLite;
+import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardFixture;
+import io.ringkv.server.storage.mapdb.MapDbOptions;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import java.io.File;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Invariant: a request to shrink the store changes no record, and is answered by the next snapshot. */
+class EngineShrinkTest {
+    private static final int KEYS = 50;
+    private static final long EMPTY_BYTES = 2L << 20;
+
+    private final ShardFixture writer = ShardFixture.created();
+
+    @TempDir
+    private Path directory;
+
+    private EngineFixture fixture;
+    private long index;
+
+    @BeforeEach
+    void fillTheStore() throws Exception {
+        fixture = new EngineFixture(
+                directory, new MapDbStoreProvider(MapDbOptions.DEFAULTS), EngineFixture.NO_BUDGET, 1, 10);
+        fixture.applyUpTo(1);
+        for (int key = 0; key < KEYS; key++) {
+            apply(ShardFixture.put("key" + key, "v".repeat(100_000)));
+        }
+    }
+
+    @AfterEach
+    void close() {
+        fixture.close();
+    }
+
+    private void apply(MessageLite operation) throws EngineFailedException {
+        index++;
+        writer.opening(1, index, index, operation);
+        fixture.engine.apply(new Position(1, index), writer.entry());
+    }
+
+    private void deleteAllButOne() throws EngineFailedException {
+        for (int key = 1; key < KEYS; key++) {
+            apply(ShardFixture.delete("key" + key));
+        }
+    }
+
+    private List<File> stores() {
+        return List.of(Objects.requireNonNull(fixture.store.toFile().listFiles()));
+    }
+
+    @Test
+    void replacesAStoreOfDeletedKeysAndKeepsWhatIsWrittenMeanwhile() throws Exception {
+        deleteAllButOne();
+        CompletableFuture<Void> shrunk = fixture.engine.shrinkStore();
+
+        fixture.engine.pollSnapshot(fixture.outbox);
+        apply(ShardFixture.put("late", "value"));
+        assertThat(shrunk).isNotDone();
+        fixture.held.runAll();
+
+        assertThat(shrunk).isCompleted();
+        assertThat(stores()).singleElement().extracting(File::length).isEqualTo(EMPTY_BYTES);
+        assertThat(fixture.engine.reader().get(ShardFixture.utf8("key0"))).isNotNull();
+        assertThat(fixture.engine.reader().get(ShardFixture.utf8("key1"))).isNull();
+        assertThat(fixture.engine.reader().get(ShardFixture.utf8("late"))).isNotNull();
+    }
+
+    @Test
+    void keepsAStoreThatIsFull() throws Exception {
+        List<File> before = stores();
+        CompletableFuture<Void> shrunk = fixture.engine.shrinkStore();
+
+        fixture.snapshot();
+
+        assertThat(shrunk).isCompleted();
+        assertThat(stores()).isEqualTo(before);
+    }
+
+    @Test
+    void reportsARebuildThatWasCancelled() throws Exception {
+        deleteAllButOne();
+        List<File> before = stores();
+        CompletableFuture<Void> shrunk = fixture.engine.shrinkStore();
+
+        fixture.engine.pollSnapshot(fixture.outbox);
+        fixture.engine.giveUpSnapshot();
+        fixture.held.runAll();
+
+        assertThat(shrunk).isCompletedExceptionally();
+        assertThat(stores()).isEqualTo(before);
+    }
+}
