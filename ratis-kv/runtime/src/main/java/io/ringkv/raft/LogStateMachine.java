@@ -11,6 +11,7 @@ import java.io.UncheckedIOException;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
@@ -45,6 +46,7 @@ import org.slf4j.LoggerFactory;
  *   <li><b>Two snapshots.</b> {@link #takeSnapshot} returns the index of the snapshot <em>before</em> the newest, so
  *       the log reaches back to that one and the replica survives damage to the newest. The returned index never
  *       decreases (Ratis: {@code RaftLogIndex#updateIncreasingly} asserts that, which would close the division).
+ *       Only a {@link LogCompaction} leaves a single snapshot.
  * </ul>
  */
 public abstract class LogStateMachine extends RatisStateMachine {
@@ -59,6 +61,10 @@ public abstract class LogStateMachine extends RatisStateMachine {
     private volatile boolean paused;
     private volatile boolean loading;
     private volatile boolean snapshotRequested;
+    private final AtomicLong appliedBytes = new AtomicLong();
+
+    /** Last entry that Ratis has delivered or skipped. After a restart the state may be ahead of it. */
+    private volatile long deliveredIndex = -1;
 
     // Below: under the lock.
     private final SnapshotProgress progress;
@@ -137,6 +143,39 @@ public abstract class LogStateMachine extends RatisStateMachine {
         }
     }
 
+    /** Bytes of the entries that were applied since this machine was opened. */
+    public final long appliedBytes() {
+        return appliedBytes.get();
+    }
+
+    /** See {@link #deliveredIndex}. */
+    final long deliveredIndex() {
+        return deliveredIndex;
+    }
+
+    /** See {@link SnapshotProgress#force}. Waits while the machine is busy. */
+    final CompletableFuture<Void> forceSnapshot() {
+        lock.lock();
+        try {
+            return progress.force();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** See {@link SnapshotDirectory#retainFrom}. Waits while the machine is busy. */
+    final void retainSnapshotsFrom(long index) throws IOException {
+        lock.lock();
+        try {
+            if (!serving()) {
+                throw new IOException("the replica has closed or failed, or is loading a snapshot");
+            }
+            snapshots.retainFrom(index);
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /**
      * Reads from the state while nothing is applied.
      *
@@ -192,6 +231,8 @@ public abstract class LogStateMachine extends RatisStateMachine {
         applied = position;
         handOver(position);
         progress.startOver(position.index());
+        SnapshotDirectory.Snapshot latest = snapshots.latest();
+        deliveredIndex = latest == null ? -1 : latest.position().index();
     }
 
     @Override
@@ -205,6 +246,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
                     : entry.getStateMachineLogEntry().getLogData().toByteArray();
             Object result = applyEntry(position, bytes);
             progress.applied(position.index(), bytes.length);
+            appliedBytes.addAndGet(bytes.length);
             return result;
         });
         if (proposal != null) {
@@ -241,6 +283,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
         } finally {
             lock.unlock();
         }
+        deliveredIndex = position.index();
         handOver(position);
         reportFailure(failedNow);
         if (result != null) {

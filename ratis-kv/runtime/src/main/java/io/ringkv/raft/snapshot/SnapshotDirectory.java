@@ -274,6 +274,25 @@ public final class SnapshotDirectory implements StateMachineStorage {
         for (Snapshot old : snapshots.subList(Math.min(RETAINED_SNAPSHOTS, snapshots.size()), snapshots.size())) {
             Files.deleteIfExists(old.file());
         }
+        deleteSideFiles();
+    }
+
+    /**
+     * Deletes the snapshots below an index, and makes it safe to purge the log up to it.
+     *
+     * @param index of a snapshot that has been verified
+     */
+    public void retainFrom(long index) throws IOException {
+        forceConfiguration();
+        for (Snapshot snapshot : newestFirst()) {
+            if (snapshot.position().index() < index) {
+                Files.deleteIfExists(snapshot.file());
+            }
+        }
+        deleteSideFiles();
+    }
+
+    private void deleteSideFiles() throws IOException {
         for (Path path : list(directory)) {
             String name = nameOf(path);
             if (name.endsWith(DAMAGED_SUFFIX) || name.endsWith(RECEIVED_SUFFIX)) {

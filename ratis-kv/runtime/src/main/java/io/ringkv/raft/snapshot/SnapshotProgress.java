@@ -5,6 +5,7 @@ import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -14,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * can be purged.
  *
  * <p>Invariants: what {@link #purgeableIndex} says never falls while the machine is open, and a snapshot at or above it is on
- * disk besides the newest one.
+ * disk besides the newest one, unless a compaction has deleted it.
  *
  * <p>One thread at a time.
  */
@@ -63,6 +64,12 @@ public final class SnapshotProgress {
     private volatile boolean isHopeless;
     private long failedNanos;
 
+    /** Completed by the next snapshot that begins. */
+    private @Nullable CompletableFuture<Void> forced;
+
+    /** Completed by the snapshot that is under way. */
+    private @Nullable CompletableFuture<Void> forcing;
+
     public SnapshotProgress(
             SnapshotDirectory directory, SnapshotSchedule schedule, SnapshotPressure pressure, NanoClock clock) {
         this.directory = directory;
@@ -84,6 +91,7 @@ public final class SnapshotProgress {
         sinceNanos = clock.nanos();
         underWay = false;
         requested = false;
+        endForcing(new IOException("a snapshot from the leader has replaced the state"));
         share.set(entriesSince());
     }
 
@@ -109,6 +117,27 @@ public final class SnapshotProgress {
     }
 
     /**
+     * Asks for a snapshot of the present state, even if the newest one holds it already. That one is then replaced.
+     *
+     * @return completes when the snapshot is in place, or with the {@link IOException} that prevented it
+     */
+    public CompletableFuture<Void> force() {
+        if (forced == null) {
+            forced = new CompletableFuture<>();
+        }
+        return forced;
+    }
+
+    private void endForcing(@Nullable IOException failure) {
+        if (forcing != null && failure != null) {
+            forcing.completeExceptionally(failure);
+        } else if (forcing != null) {
+            forcing.complete(null);
+        }
+        forcing = null;
+    }
+
+    /**
      * Keeps the log from the index of a snapshot that is being sent, because its receiver needs those entries next. One
      * newer snapshot is taken as usual; a second one, which would purge them, only if memory demands it.
      */
@@ -118,7 +147,7 @@ public final class SnapshotProgress {
 
     /** Whether the machine should begin a snapshot, or look after the one it began. */
     private boolean wanted(boolean leads, boolean sends) {
-        if (underWay) {
+        if (underWay || forced != null) {
             return true;
         }
         if (isPostponed()) {
@@ -165,6 +194,7 @@ public final class SnapshotProgress {
             RatisStateMachine.FinishedSnapshot finished = writer.poll();
             if (finished != null) {
                 finish(finished);
+                endForcing(null);
                 LOG.info(
                         "event=snapshot group={} position={} bytes={}",
                         group,
@@ -173,6 +203,7 @@ public final class SnapshotProgress {
             }
         } catch (IOException e) {
             underWay = false;
+            endForcing(e);
             failedNanos = clock.nanos();
             if (!hasFailed) {
                 failingSinceNanos = failedNanos;
@@ -187,6 +218,8 @@ public final class SnapshotProgress {
     private void begin() {
         if (!underWay) {
             underWay = true;
+            forcing = forced;
+            forced = null;
             requested = false;
             bytesSince = 0;
             sinceNanos = clock.nanos();
@@ -197,7 +230,7 @@ public final class SnapshotProgress {
     private void finish(RatisStateMachine.FinishedSnapshot finished) throws IOException {
         underWay = false;
         long index = finished.position().index();
-        if (index <= newestIndex) {
+        if (index < newestIndex || (index == newestIndex && forcing == null)) {
             DurableFiles.deleteTree(finished.file());
             return;
         }
@@ -210,7 +243,9 @@ public final class SnapshotProgress {
         }
         hasFailed = false;
         isHopeless = false;
-        purgeableIndex = newestIndex;
+        if (index > newestIndex) {
+            purgeableIndex = newestIndex;
+        }
         newestIndex = index;
         lastBytes = finished.sizeBytes();
         share.set(entriesSince());

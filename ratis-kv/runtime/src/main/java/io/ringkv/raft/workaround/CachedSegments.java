@@ -3,6 +3,7 @@ package io.ringkv.raft.workaround;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.segmented.LogSegment;
 import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog;
@@ -10,13 +11,13 @@ import org.apache.ratis.server.raftlog.segmented.SegmentedRaftLogCache;
 import org.apache.ratis.util.AutoCloseableLock;
 
 /**
- * Measures and evicts the cached entries of one Ratis log. Ratis has no API for this, so its package-private methods are
+ * Measures, evicts and purges the segments of one Ratis log. Ratis has no API for this, so its package-private methods are
  * called by reflection. Thread-safe.
  *
  * <p>Only closed segments are evicted. Ratis could read an evicted entry of the open segment back from its file, but that
  * read fails if the log writer appends to the file or renames it meanwhile. So the open segment is closed first.
  */
-final class CachedSegments {
+public final class CachedSegments {
 
     /** Estimated heap of a cached entry beyond its serialized size: protobuf objects and a map node. */
     private static final int ENTRY_OVERHEAD_BYTES = 256;
@@ -36,6 +37,7 @@ final class CachedSegments {
     private static final Method ROLL = method(SegmentedRaftLogCache.class, "rollOpenSegment", boolean.class);
     private static final Method CLOSE_FILE = method(WRITER.getType(), "closeLogSegment", LogSegment.class);
     private static final Method EVICTABLE_END = method(WRITER.getType(), "getSafeCacheEvictIndex");
+    private static final Method PURGE = method(SegmentedRaftLog.class, "purgeImpl", long.class);
 
     private final SegmentedRaftLog log;
     private final Object cache;
@@ -44,7 +46,7 @@ final class CachedSegments {
     /** A copy-on-write list, oldest first. */
     private final List<?> closed;
 
-    CachedSegments(RaftLog log) throws ReflectiveOperationException {
+    public CachedSegments(RaftLog log) throws ReflectiveOperationException {
         this.log = (SegmentedRaftLog) log;
         this.cache = CACHE.get(log);
         this.writer = WRITER.get(log);
@@ -85,7 +87,7 @@ final class CachedSegments {
      * @param group excludes the installation of a snapshot, which does not take the log's lock
      */
     @SuppressWarnings("try") // the lock is only held
-    void closeOpenSegment(LogCache group) throws ReflectiveOperationException {
+    public void closeOpenSegment(LogCache group) throws ReflectiveOperationException {
         Object seen = OPEN.get(cache);
         if (seen == null || (long) END.invoke(seen) - log.getFlushIndex() > UNFLUSHED_ENTRIES_MAX) {
             return;
@@ -99,6 +101,24 @@ final class CachedSegments {
                 }
             });
         }
+    }
+
+    /**
+     * Deletes the closed segments that end at or before the index, without the margin of entries that Ratis' own purge
+     * keeps (Ratis: {@code RaftLogBase#purge}): 128 large entries are hundreds of MiB.
+     *
+     * @param group excludes the installation of a snapshot, which purges the log itself
+     * @return completes when the files are deleted; possibly never if the log closes or a snapshot is installed first
+     */
+    @SuppressWarnings("try") // the lock is only held
+    public CompletableFuture<?> purge(long index, LogCache group) throws ReflectiveOperationException {
+        CompletableFuture<?>[] deleted = {CompletableFuture.completedFuture(index)};
+        try (AutoCloseableLock unused = log.writeLock()) {
+            if (log.isOpened()) {
+                group.unlessInstallingSnapshot(() -> deleted[0] = (CompletableFuture<?>) PURGE.invoke(log, index));
+            }
+        }
+        return deleted[0];
     }
 
     private static Field field(Class<?> owner, String name) {

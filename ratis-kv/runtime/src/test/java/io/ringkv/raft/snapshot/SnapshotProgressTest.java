@@ -181,6 +181,36 @@ class SnapshotProgressTest {
         assertThat(progress.fillsMemory()).isFalse();
     }
 
+    /** The newest snapshot may have been damaged since it was written, and is about to become the only one. */
+    @Test
+    void forcedSnapshotReplacesOneOfTheSameState() throws Exception {
+        SnapshotProgress progress = underPressureAt(7);
+        var first = progress.force();
+        poll(progress);
+        Path file = Files.writeString(group.resolve("sm/snapshot.1_7"), "damaged");
+
+        var second = progress.force();
+        poll(progress);
+
+        assertThat(first).isCompleted();
+        assertThat(second).isCompleted();
+        assertThat(file).hasContent("state");
+        assertThat(progress.purgeableIndex()).isEqualTo(-1);
+    }
+
+    @Test
+    void forcedSnapshotIsNotOneThatBeganEarlier() throws Exception {
+        SnapshotProgress progress = underPressureAt(1_000);
+        progress.poll("group", false, false, () -> null);
+
+        var forced = progress.force();
+        poll(progress);
+        assertThat(forced).isNotDone();
+
+        fail(progress);
+        assertThat(forced).isCompletedExceptionally();
+    }
+
     /** With the state at this index, and no snapshot; all logs together may have a hundred entries. */
     private SnapshotProgress underPressureAt(long index) {
         SnapshotProgress progress = new SnapshotProgress(
