@@ -47,6 +47,8 @@ import io.ringkv.server.batch.DelayTimer;
 import io.ringkv.server.batch.GroupCommit;
 import io.ringkv.server.batch.LogEntryWriter;
 import io.ringkv.server.batch.ShardBatchers;
+import io.ringkv.server.compaction.Compactor;
+import io.ringkv.server.compaction.MaintenanceService;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ReplicaEngines;
@@ -65,6 +67,8 @@ import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.probe.PeerContactTimes;
 import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
+import io.ringkv.server.replica.ReplicaPaths;
+import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
@@ -189,7 +193,8 @@ public final class ServerProcess implements AutoCloseable {
                 clusterService.bindService(),
                 new AdminRelay(agent, channels).bindService(),
                 new LossService(host.lossReports(), timer).bindService(),
-                agent.discoveryService());
+                agent.discoveryService(),
+                startCompaction().bindService());
         agent.start();
     }
 
@@ -263,6 +268,16 @@ public final class ServerProcess implements AutoCloseable {
                         (reason, cause) -> fail(
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause))),
                 meters));
+    }
+
+    private MaintenanceService startCompaction() {
+        Compactor compactor = Compactor.start(
+                host,
+                new ReplicaPaths(directory.path()),
+                new ShardLogEntries(id(), wallClock),
+                clock,
+                Compactor.CHECK_MILLIS);
+        return new MaintenanceService(id(), closing.add(compactor));
     }
 
     private void startStreams(EventLoops connections, EventLoop loop, PeerAddresses peerAddresses) {

@@ -23,7 +23,7 @@ public final class ShardLogEntries {
     private final ServerId self;
     private final InstantSource wallClock;
 
-    ShardLogEntries(ServerId self, InstantSource wallClock) {
+    public ShardLogEntries(ServerId self, InstantSource wallClock) {
         this.self = self;
         this.wallClock = wallClock;
     }
@@ -96,6 +96,11 @@ public final class ShardLogEntries {
                 LogOperationType.EXPIRE,
                 ExpireOp.newBuilder().addAllSessions(sessions).build().toByteArray(),
                 header(meta, shardTimeMillis));
+    }
+
+    /** An entry that changes no key or session, in a form that every release applies. */
+    public byte[] noOp(ShardMeta meta, long shardTimeMillis) {
+        return expire(meta, shardTimeMillis, List.of());
     }
 
     private EntryHeader header(ShardMeta meta, long shardTimeMillis) {

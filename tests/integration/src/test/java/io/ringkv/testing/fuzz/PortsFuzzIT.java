@@ -20,6 +20,7 @@ import io.ringkv.rpc.AdminGrpc;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.CoordinationGrpc;
 import io.ringkv.rpc.KvGrpc;
+import io.ringkv.rpc.MaintenanceGrpc;
 import io.ringkv.rpc.ManagerGrpc;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
@@ -63,6 +64,7 @@ final class PortsFuzzIT {
             ManagerGrpc.getServiceDescriptor(),
             CoordinationGrpc.getServiceDescriptor(),
             PeerGrpc.getServiceDescriptor(),
+            MaintenanceGrpc.getServiceDescriptor(),
             AdminGrpc.getServiceDescriptor());
     private static final List<RatisMethod> RATIS = RatisMethod.all();
 

@@ -1,0 +1,167 @@
+package io.ringkv.server.compaction;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.process.Threads;
+import io.ringkv.server.engine.EngineStats;
+import io.ringkv.server.raft.ShardStateMachine;
+import io.ringkv.server.replica.HostedReplica;
+import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.server.replica.ReplicaPaths;
+import io.ringkv.server.replica.ShardLogEntries;
+import io.ringkv.server.replica.ShardReplica;
+import java.io.File;
+import java.util.Map;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compacts the replicas of a server, one at a time on its own thread: those that {@link CompactionPolicy} selects, and
+ * those that an operator names. Thread-safe.
+ */
+public final class Compactor implements AutoCloseable {
+    /** How often a server measures its replicas. */
+    public static final long CHECK_MILLIS = 10_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
+    private static final long END_SECONDS = 5;
+
+    /** The size of a replica's files before and after its compaction. */
+    public record Result(long bytesBefore, long bytesAfter) {}
+
+    private final ReplicaHost host;
+    private final ReplicaPaths paths;
+    private final ShardLogEntries entries;
+    private final NanoClock clock;
+    private final ScheduledThreadPoolExecutor thread = Threads.timer("compactor");
+
+    /** Compactions that have not begun: at most one for each replica, which bounds the thread's queue. */
+    private final Map<HostedReplica, CompletableFuture<Result>> queued = new ConcurrentHashMap<>();
+
+    /** Confined to the thread. Replicas that the server no longer hosts drop out. */
+    private final Map<HostedReplica, CompactionPolicy> policies = new WeakHashMap<>();
+
+    private Compactor(ReplicaHost host, ReplicaPaths paths, ShardLogEntries entries, NanoClock clock) {
+        this.host = host;
+        this.paths = paths;
+        this.entries = entries;
+        this.clock = clock;
+    }
+
+    /** Starts to measure the replicas of a host at this interval. Close it before the host. */
+    public static Compactor start(
+            ReplicaHost host, ReplicaPaths paths, ShardLogEntries entries, NanoClock clock, long checkMillis) {
+        Compactor compactor = new Compactor(host, paths, entries, clock);
+        Threads.repeat(compactor.thread, compactor::check, checkMillis);
+        return compactor;
+    }
+
+    /**
+     * Compacts this server's replica of a shard, after those that are queued already. Never blocks.
+     *
+     * @return completes when the space is free, or with a {@link RingKvException}
+     */
+    public CompletableFuture<Result> compact(ShardId shard) {
+        if (host.replica(shard) instanceof HostedReplica replica) {
+            return enqueue(replica);
+        }
+        return CompletableFuture.failedFuture(
+                new RingKvException(ErrorCode.UNKNOWN_SHARD, "This server has no replica of shard " + shard));
+    }
+
+    private void check() {
+        for (ShardReplica each : host.replicas()) {
+            if (each instanceof HostedReplica replica
+                    && replica.meta() != null
+                    && policy(replica).isDue(usage(replica))) {
+                CompletableFuture<Result> unused = enqueue(replica);
+            }
+        }
+    }
+
+    private CompletableFuture<Result> enqueue(HostedReplica replica) {
+        CompletableFuture<Result> result = new CompletableFuture<>();
+        CompletableFuture<Result> earlier = queued.putIfAbsent(replica, result);
+        if (earlier != null) {
+            return earlier;
+        }
+        try {
+            thread.execute(() -> run(replica, result));
+        } catch (RejectedExecutionException e) {
+            result.completeExceptionally(new RingKvException(ErrorCode.SHUTTING_DOWN, "The server is stopping"));
+        }
+        return result;
+    }
+
+    private void run(HostedReplica replica, CompletableFuture<Result> result) {
+        queued.remove(replica);
+        try {
+            CompactionPolicy.Usage before = usage(replica);
+            new ReplicaCompaction(replica, entries, clock, thread::isShutdown).run(() -> diskBytes(replica));
+            CompactionPolicy.Usage after = usage(replica);
+            policy(replica).succeeded(before, after);
+            LOG.info(
+                    "event=replica-compacted shard={} bytesBefore={} bytesAfter={}",
+                    replica.shard(),
+                    before.diskBytes(),
+                    after.diskBytes());
+            result.complete(new Result(before.diskBytes(), after.diskBytes()));
+        } catch (RuntimeException | Error e) {
+            policy(replica).failed();
+            LOG.warn("event=compaction-postponed shard={} why=\"{}\"", replica.shard(), e.toString());
+            result.completeExceptionally(e);
+        }
+    }
+
+    private CompactionPolicy policy(HostedReplica replica) {
+        return policies.computeIfAbsent(replica, first -> new CompactionPolicy());
+    }
+
+    private CompactionPolicy.Usage usage(HostedReplica replica) {
+        EngineStats stats = replica.stats();
+        ShardStateMachine machine = replica.machine();
+        return new CompactionPolicy.Usage(
+                diskBytes(replica),
+                stats.dataBytes() + stats.sessionBytes(),
+                machine == null ? 0 : machine.appliedBytes());
+    }
+
+    private long diskBytes(HostedReplica replica) {
+        return treeBytes(paths.raft().resolve(replica.group().toString()).toFile())
+                + treeBytes(paths.store(replica.group()).toFile());
+    }
+
+    /** A file that is deleted meanwhile counts as empty. */
+    private static long treeBytes(File file) {
+        File[] children = file.listFiles();
+        if (children == null) {
+            return file.length();
+        }
+        long bytes = 0;
+        for (File child : children) {
+            bytes += treeBytes(child);
+        }
+        return bytes;
+    }
+
+    /** Ends the running compaction at its next step. An interrupt would make Ratis close the replica's log. */
+    @Override
+    public void close() {
+        thread.shutdown();
+        try {
+            if (!thread.awaitTermination(END_SECONDS, TimeUnit.SECONDS)) {
+                LOG.warn("event=compactor-still-busy");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}
