@@ -1,6 +1,7 @@
 package io.ringkv.cli;
 
 import io.ringkv.cli.admin.ApplyCommand;
+import io.ringkv.cli.compact.CompactCommand;
 import io.ringkv.cli.data.BatchCommand;
 import io.ringkv.cli.data.CompareAndSetCommand;
 import io.ringkv.cli.data.DeleteCommand;
@@ -44,6 +45,7 @@ import picocli.CommandLine.Spec;
             WaitCommand.class,
             DoctorCommand.class,
             ApplyCommand.class,
+            CompactCommand.class,
             VersionCommand.class,
             HelpCommand.class
         },
