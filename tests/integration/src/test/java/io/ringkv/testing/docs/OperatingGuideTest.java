@@ -26,6 +26,7 @@ final class OperatingGuideTest {
             "README.md",
             "docs/cli.md",
             "docs/deploying.md",
+            "docs/sizing.md",
             "docs/operating.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",
