@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -13,7 +14,8 @@ import java.util.concurrent.ExecutionException;
  * name, or throws a copy of its {@link RingKvException} that has the caller's stack trace. Thread-safe; concurrent
  * requests are batched.
  *
- * <p>Must not be called on an event loop thread. A thread that is interrupted while waiting keeps its interrupt flag
+ * <p>On the event loop of any client, such as in a dependent stage of a future, a method throws
+ * {@link IllegalStateException} and sends nothing. A thread that is interrupted while waiting keeps its interrupt flag
  * and gets an exception. The operation continues, so the outcome of a write is then unknown.
  */
 public final class BlockingRingKvClient {
@@ -27,82 +29,82 @@ public final class BlockingRingKvClient {
 
     /** Reads a key with linearizable consistency. */
     public GetResult get(Bytes key) {
-        return await(client.get(key), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().get(key), ErrorCode.UNAVAILABLE);
     }
 
     /** Reads a key. */
     public GetResult get(Bytes key, ReadOptions options) {
-        return await(client.get(key, options), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().get(key, options), ErrorCode.UNAVAILABLE);
     }
 
     /** Reads several keys from any shards. Each key is read with linearizable consistency. */
     public MultiGetResult multiGet(Collection<Bytes> keys) {
-        return await(client.multiGet(keys), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().multiGet(keys), ErrorCode.UNAVAILABLE);
     }
 
     /** Reads several keys from any shards. */
     public MultiGetResult multiGet(Collection<Bytes> keys, ReadOptions options) {
-        return await(client.multiGet(keys, options), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().multiGet(keys, options), ErrorCode.UNAVAILABLE);
     }
 
     /** Sets the value of a key, whether it exists or not. */
     public PutResult put(Bytes key, Bytes value) {
-        return await(client.put(key, value), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().put(key, value), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Sets the value of a key, whether it exists or not. */
     public PutResult put(Bytes key, Bytes value, WriteOptions options) {
-        return await(client.put(key, value, options), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().put(key, value, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Removes a key. A missing key is not an error. */
     public DeleteResult delete(Bytes key) {
-        return await(client.delete(key), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().delete(key), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Removes a key. A missing key is not an error. */
     public DeleteResult delete(Bytes key, WriteOptions options) {
-        return await(client.delete(key, options), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().delete(key, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Sets the value of a key if the expectation holds when it is applied. */
     public CompareAndSetResult compareAndSet(Bytes key, Expectation expectation, Bytes value) {
-        return await(client.compareAndSet(key, expectation, value), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().compareAndSet(key, expectation, value), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Sets the value of a key if the expectation holds when it is applied. */
     public CompareAndSetResult compareAndSet(Bytes key, Expectation expectation, Bytes value, WriteOptions options) {
-        return await(client.compareAndSet(key, expectation, value, options), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().compareAndSet(key, expectation, value, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Removes a key if the expectation holds when it is applied. */
     public CompareAndSetResult compareAndDelete(Bytes key, Expectation expectation) {
-        return await(client.compareAndDelete(key, expectation), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().compareAndDelete(key, expectation), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Removes a key if the expectation holds when it is applied. */
     public CompareAndSetResult compareAndDelete(Bytes key, Expectation expectation, WriteOptions options) {
-        return await(client.compareAndDelete(key, expectation, options), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().compareAndDelete(key, expectation, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Adds to a 64-bit counter; a key that does not exist counts as 0. */
     public IncrementResult increment(Bytes key, long delta) {
-        return await(client.increment(key, delta), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().increment(key, delta), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Adds to a 64-bit counter; a key that does not exist counts as 0. */
     public IncrementResult increment(Bytes key, long delta, WriteOptions options) {
-        return await(client.increment(key, delta, options), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().increment(key, delta, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Applies several writes to one shard atomically. */
     public BatchResult batch(Batch batch) {
-        return await(client.batch(batch), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().batch(batch), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Applies several writes to one shard atomically. */
     public BatchResult batch(Batch batch, WriteOptions options) {
-        return await(client.batch(batch, options), ErrorCode.OUTCOME_UNKNOWN);
+        return await(mayBlock().batch(batch, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Starts a scan over all shards, in key order. */
@@ -112,32 +114,38 @@ public final class BlockingRingKvClient {
 
     /** Returns the client's current shard map. Waits up to 5 s for the first one. */
     public ShardMap shardMap() {
-        return await(client.shardMap(), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().shardMap(), ErrorCode.UNAVAILABLE);
     }
 
     /** Locates a key in the client's current shard map. Waits up to 5 s for the first map. */
     public KeyLocation locate(Bytes key) {
-        return await(client.locate(key), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().locate(key), ErrorCode.UNAVAILABLE);
     }
 
     /** Returns the status of the cluster. */
     public ClusterStatus status() {
-        return await(client.status(), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().status(), ErrorCode.UNAVAILABLE);
     }
 
     /** Returns the status of the cluster. Only the timeout of the options is used. */
     public ClusterStatus status(ReadOptions options) {
-        return await(client.status(options), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().status(options), ErrorCode.UNAVAILABLE);
     }
 
     /** Returns a token for everything this client has written or read so far. */
     public SessionToken sessionToken() {
-        return await(client.sessionToken(), ErrorCode.UNAVAILABLE);
+        return await(mayBlock().sessionToken(), ErrorCode.UNAVAILABLE);
     }
 
     /** Makes later SESSION reads at least as recent as the token. */
     public void joinSession(SessionToken token) {
-        await(client.joinSession(token), ErrorCode.UNAVAILABLE);
+        await(mayBlock().joinSession(token), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Returns the client if this thread may wait for it. The check comes first, so a refused write is never sent. */
+    private RingKvClient mayBlock() {
+        CallbackThreads.checkMayBlock();
+        return client;
     }
 
     /**

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 final class Call<T> extends PendingOperation {
 
     private final Replies.Reader<T> reader;
-    private final CompletableFuture<T> future = new CompletableFuture<>();
+    private final CompletableFuture<T> future = new ClientFuture<>();
 
     Call(OperationRequest request, Replies.Reader<T> reader) {
         super(request);

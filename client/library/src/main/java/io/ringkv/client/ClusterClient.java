@@ -193,7 +193,7 @@ final class ClusterClient implements RingKvClient {
 
     /** Runs something on the loop once a shard map is known, and completes with its result. */
     private <T> CompletableFuture<T> withMap(Duration timeout, Function<ShardMap, T> task) {
-        CompletableFuture<T> future = new CompletableFuture<>();
+        CompletableFuture<T> future = new ClientFuture<>();
         core.run(() -> {
             core.track(future, timeout, () -> future.completeExceptionally(core.noRoute()));
             core.whenMapKnown(future, () -> completeWith(future, task));

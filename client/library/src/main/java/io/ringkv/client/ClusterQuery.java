@@ -30,7 +30,7 @@ final class ClusterQuery<P> {
     private final Deadline deadline;
     private final Question<P> question;
     private final Predicate<RingKvException> isRetryable;
-    private final CompletableFuture<P> future = new CompletableFuture<>();
+    private final CompletableFuture<P> future = new ClientFuture<>();
     private @Nullable RingKvException lastFailure;
 
     /**

@@ -81,7 +81,7 @@ final class MergingScan implements ScanCursor {
         if (!asked.compareAndSet(false, true)) {
             throw new IllegalStateException("the previous page has not arrived yet");
         }
-        CompletableFuture<ScanPage> future = new CompletableFuture<>();
+        CompletableFuture<ScanPage> future = new ClientFuture<>();
         core.run(() -> begin(future));
         return future;
     }

@@ -51,7 +51,7 @@ final class MultiGet {
     private final Set<Bytes> keys;
     private final ReadOptions options;
     private final Deadline deadline;
-    private final CompletableFuture<MultiGetResult> future = new CompletableFuture<>();
+    private final CompletableFuture<MultiGetResult> future = new ClientFuture<>();
     private final Map<Bytes, KeyValue> found = new HashMap<>();
     private final List<ReadFreshness> freshness = new ArrayList<>();
     private int parts;

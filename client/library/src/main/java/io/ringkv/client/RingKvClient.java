@@ -20,9 +20,9 @@ import java.util.concurrent.CompletableFuture;
  * effect in either order.
  *
  * <p><b>Threads.</b> Futures complete on an event loop thread, so dependent stages must not block; use the
- * {@code Async} methods of {@link CompletableFuture}, or {@link #blocking}. Cancelling a future does not stop the
- * operation. A method throws directly, instead of returning a failed future, if an argument exceeds a limit or the
- * client is closed.
+ * {@code Async} methods of {@link CompletableFuture}. On that thread, {@code join} and {@code get} of an incomplete
+ * future of a client throw {@link IllegalStateException}. Cancelling a future does not stop the operation. A method
+ * throws directly, instead of returning a failed future, if an argument exceeds a limit or the client is closed.
  *
  * <p><b>Memory.</b> {@link ClientOptions} limits the number and total size of outstanding requests. Beyond these
  * limits, a method throws CLIENT_QUEUE_FULL directly.

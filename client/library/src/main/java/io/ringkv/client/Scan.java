@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.common.error.ErrorCode;
 import java.util.Iterator;
 import java.util.List;
@@ -26,6 +27,7 @@ public final class Scan implements Iterator<KeyValue>, AutoCloseable {
     @Override
     public boolean hasNext() {
         while (!page.hasNext() && more) {
+            CallbackThreads.checkMayBlock();
             ScanPage next = BlockingRingKvClient.await(cursor.nextPage(), ErrorCode.UNAVAILABLE);
             page = next.entries().iterator();
             more = next.more();

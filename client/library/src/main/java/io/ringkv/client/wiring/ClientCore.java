@@ -95,6 +95,7 @@ public final class ClientCore {
         RandomGenerator random = new SplittableRandom(secure.nextLong());
         EventLoops loops = options.eventLoops().orElseGet(() -> EventLoops.start(1, "ringkv-client"));
         ClientCore core = new ClientCore(options, loops, random, client);
+        core.loop.execute(CallbackThreads::addCurrent);
         core.loop.execute(core.subscription::start);
         return core;
     }

@@ -173,7 +173,6 @@ final class RecordingClient implements RingKvClient {
 
     private <T> CompletableFuture<T> watch(
             List<OpenOperation> calls, Supplier<CompletableFuture<T>> call, Consumer<T> onAnswer) {
-        CompletableFuture<T> watched = new CompletableFuture<>();
         CompletableFuture<T> answer;
         try {
             answer = call.get();
@@ -182,6 +181,7 @@ final class RecordingClient implements RingKvClient {
             calls.forEach(open -> recorder.end(open, Outcome.FAIL, Datum.nothing(), "not sent"));
             throw refused;
         }
+        CompletableFuture<T> watched = answer.newIncompleteFuture();
         CompletableFuture<T> unused = answer.whenComplete((result, failure) -> {
             if (failure == null) {
                 onAnswer.accept(result);
