@@ -56,12 +56,37 @@ public final class Batch {
             return this;
         }
 
+        /** See {@link #put(Bytes, Bytes)}. */
+        public Builder put(String key, String value) {
+            return put(Bytes.ofText(key), Bytes.ofText(value));
+        }
+
+        /** See {@link #put(Bytes, Bytes)}. */
+        public Builder put(String key, byte[] value) {
+            return put(Bytes.ofText(key), Bytes.copyOf(value));
+        }
+
+        /** See {@link #put(Bytes, Bytes)}. */
+        public Builder put(byte[] key, byte[] value) {
+            return put(Bytes.copyOf(key), Bytes.copyOf(value));
+        }
+
         /** Removes a key, if it exists. */
         public Builder delete(Bytes key) {
             count(key, Bytes.empty());
             items.addItems(
                     BatchItem.newBuilder().setDelete(DeleteOp.newBuilder().setKey(Operations.view(key))));
             return this;
+        }
+
+        /** See {@link #delete(Bytes)}. */
+        public Builder delete(String key) {
+            return delete(Bytes.ofText(key));
+        }
+
+        /** See {@link #delete(Bytes)}. */
+        public Builder delete(byte[] key) {
+            return delete(Bytes.copyOf(key));
         }
 
         /** Sets the value of a key if the expectation holds; otherwise the whole batch is rejected. */
@@ -72,12 +97,37 @@ public final class Batch {
             return this;
         }
 
+        /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+        public Builder compareAndSet(String key, Expectation expectation, String value) {
+            return compareAndSet(Bytes.ofText(key), expectation, Bytes.ofText(value));
+        }
+
+        /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+        public Builder compareAndSet(String key, Expectation expectation, byte[] value) {
+            return compareAndSet(Bytes.ofText(key), expectation, Bytes.copyOf(value));
+        }
+
+        /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+        public Builder compareAndSet(byte[] key, Expectation expectation, byte[] value) {
+            return compareAndSet(Bytes.copyOf(key), expectation, Bytes.copyOf(value));
+        }
+
         /** Removes a key if the expectation holds; otherwise the whole batch is rejected. */
         public Builder compareAndDelete(Bytes key, Expectation expectation) {
             count(key, Bytes.empty());
             items.addItems(BatchItem.newBuilder()
                     .setCompareAndSet(condition(key, expectation).setDelete(true)));
             return this;
+        }
+
+        /** See {@link #compareAndDelete(Bytes, Expectation)}. */
+        public Builder compareAndDelete(String key, Expectation expectation) {
+            return compareAndDelete(Bytes.ofText(key), expectation);
+        }
+
+        /** See {@link #compareAndDelete(Bytes, Expectation)}. */
+        public Builder compareAndDelete(byte[] key, Expectation expectation) {
+            return compareAndDelete(Bytes.copyOf(key), expectation);
         }
 
         /** Adds to a counter. If it would overflow, or the value is not a counter, the whole batch is rejected. */
@@ -88,6 +138,16 @@ public final class Batch {
                             .setKey(Operations.view(key))
                             .setDelta(delta)));
             return this;
+        }
+
+        /** See {@link #increment(Bytes, long)}. */
+        public Builder increment(String key, long delta) {
+            return increment(Bytes.ofText(key), delta);
+        }
+
+        /** See {@link #increment(Bytes, long)}. */
+        public Builder increment(byte[] key, long delta) {
+            return increment(Bytes.copyOf(key), delta);
         }
 
         /** Returns the number of operations added so far. */

@@ -5,6 +5,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -18,13 +19,28 @@ import java.util.concurrent.ExecutionException;
  * {@link IllegalStateException} and sends nothing. A thread that is interrupted while waiting keeps its interrupt flag
  * and gets an exception. The operation continues, so the outcome of a write is then unknown.
  */
-public final class BlockingRingKvClient {
+public final class BlockingRingKvClient implements AutoCloseable {
 
     private final RingKvClient client;
 
-    /** Creates a view of the client. The caller remains responsible for closing the client. */
+    /** Creates a view of the client. Closing either closes both. */
     public BlockingRingKvClient(RingKvClient client) {
         this.client = client;
+    }
+
+    /** Creates a client like {@link RingKvClient#connect(ClientOptions)}. */
+    public static BlockingRingKvClient connect(ClientOptions options) {
+        return RingKvClient.connect(options).blocking();
+    }
+
+    /** Creates a client like {@link RingKvClient#connect(String)}. */
+    public static BlockingRingKvClient connect(String endpoints) {
+        return RingKvClient.connect(endpoints).blocking();
+    }
+
+    /** Returns the asynchronous client of which this is a view. */
+    public RingKvClient async() {
+        return client;
     }
 
     /** Reads a key with linearizable consistency. */
@@ -37,6 +53,26 @@ public final class BlockingRingKvClient {
         return await(mayBlock().get(key, options), ErrorCode.UNAVAILABLE);
     }
 
+    /** See {@link #get(Bytes)}. */
+    public GetResult get(String key) {
+        return get(Bytes.ofText(key));
+    }
+
+    /** See {@link #get(Bytes, ReadOptions)}. */
+    public GetResult get(String key, ReadOptions options) {
+        return get(Bytes.ofText(key), options);
+    }
+
+    /** See {@link #get(Bytes)}. */
+    public GetResult get(byte[] key) {
+        return get(Bytes.copyOf(key));
+    }
+
+    /** See {@link #get(Bytes, ReadOptions)}. */
+    public GetResult get(byte[] key, ReadOptions options) {
+        return get(Bytes.copyOf(key), options);
+    }
+
     /** Reads several keys from any shards. Each key is read with linearizable consistency. */
     public MultiGetResult multiGet(Collection<Bytes> keys) {
         return await(mayBlock().multiGet(keys), ErrorCode.UNAVAILABLE);
@@ -45,6 +81,16 @@ public final class BlockingRingKvClient {
     /** Reads several keys from any shards. */
     public MultiGetResult multiGet(Collection<Bytes> keys, ReadOptions options) {
         return await(mayBlock().multiGet(keys, options), ErrorCode.UNAVAILABLE);
+    }
+
+    /** See {@link #multiGet(Collection)}. */
+    public MultiGetResult multiGet(String... keys) {
+        return multiGet(Arrays.stream(keys).map(Bytes::ofText).toList());
+    }
+
+    /** See {@link #multiGet(Collection)}. */
+    public MultiGetResult multiGet(byte[]... keys) {
+        return multiGet(Arrays.stream(keys).map(Bytes::copyOf).toList());
     }
 
     /** Sets the value of a key, whether it exists or not. */
@@ -57,6 +103,36 @@ public final class BlockingRingKvClient {
         return await(mayBlock().put(key, value, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
+    /** See {@link #put(Bytes, Bytes)}. */
+    public PutResult put(String key, String value) {
+        return put(Bytes.ofText(key), Bytes.ofText(value));
+    }
+
+    /** See {@link #put(Bytes, Bytes, WriteOptions)}. */
+    public PutResult put(String key, String value, WriteOptions options) {
+        return put(Bytes.ofText(key), Bytes.ofText(value), options);
+    }
+
+    /** See {@link #put(Bytes, Bytes)}. */
+    public PutResult put(String key, byte[] value) {
+        return put(Bytes.ofText(key), Bytes.copyOf(value));
+    }
+
+    /** See {@link #put(Bytes, Bytes, WriteOptions)}. */
+    public PutResult put(String key, byte[] value, WriteOptions options) {
+        return put(Bytes.ofText(key), Bytes.copyOf(value), options);
+    }
+
+    /** See {@link #put(Bytes, Bytes)}. */
+    public PutResult put(byte[] key, byte[] value) {
+        return put(Bytes.copyOf(key), Bytes.copyOf(value));
+    }
+
+    /** See {@link #put(Bytes, Bytes, WriteOptions)}. */
+    public PutResult put(byte[] key, byte[] value, WriteOptions options) {
+        return put(Bytes.copyOf(key), Bytes.copyOf(value), options);
+    }
+
     /** Removes a key. A missing key is not an error. */
     public DeleteResult delete(Bytes key) {
         return await(mayBlock().delete(key), ErrorCode.OUTCOME_UNKNOWN);
@@ -65,6 +141,26 @@ public final class BlockingRingKvClient {
     /** Removes a key. A missing key is not an error. */
     public DeleteResult delete(Bytes key, WriteOptions options) {
         return await(mayBlock().delete(key, options), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
+    /** See {@link #delete(Bytes)}. */
+    public DeleteResult delete(String key) {
+        return delete(Bytes.ofText(key));
+    }
+
+    /** See {@link #delete(Bytes, WriteOptions)}. */
+    public DeleteResult delete(String key, WriteOptions options) {
+        return delete(Bytes.ofText(key), options);
+    }
+
+    /** See {@link #delete(Bytes)}. */
+    public DeleteResult delete(byte[] key) {
+        return delete(Bytes.copyOf(key));
+    }
+
+    /** See {@link #delete(Bytes, WriteOptions)}. */
+    public DeleteResult delete(byte[] key, WriteOptions options) {
+        return delete(Bytes.copyOf(key), options);
     }
 
     /** Sets the value of a key if the expectation holds when it is applied. */
@@ -77,6 +173,36 @@ public final class BlockingRingKvClient {
         return await(mayBlock().compareAndSet(key, expectation, value, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+    public CompareAndSetResult compareAndSet(String key, Expectation expectation, String value) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.ofText(value));
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes, WriteOptions)}. */
+    public CompareAndSetResult compareAndSet(String key, Expectation expectation, String value, WriteOptions options) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.ofText(value), options);
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+    public CompareAndSetResult compareAndSet(String key, Expectation expectation, byte[] value) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.copyOf(value));
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes, WriteOptions)}. */
+    public CompareAndSetResult compareAndSet(String key, Expectation expectation, byte[] value, WriteOptions options) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.copyOf(value), options);
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+    public CompareAndSetResult compareAndSet(byte[] key, Expectation expectation, byte[] value) {
+        return compareAndSet(Bytes.copyOf(key), expectation, Bytes.copyOf(value));
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes, WriteOptions)}. */
+    public CompareAndSetResult compareAndSet(byte[] key, Expectation expectation, byte[] value, WriteOptions options) {
+        return compareAndSet(Bytes.copyOf(key), expectation, Bytes.copyOf(value), options);
+    }
+
     /** Removes a key if the expectation holds when it is applied. */
     public CompareAndSetResult compareAndDelete(Bytes key, Expectation expectation) {
         return await(mayBlock().compareAndDelete(key, expectation), ErrorCode.OUTCOME_UNKNOWN);
@@ -87,6 +213,26 @@ public final class BlockingRingKvClient {
         return await(mayBlock().compareAndDelete(key, expectation, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
+    /** See {@link #compareAndDelete(Bytes, Expectation)}. */
+    public CompareAndSetResult compareAndDelete(String key, Expectation expectation) {
+        return compareAndDelete(Bytes.ofText(key), expectation);
+    }
+
+    /** See {@link #compareAndDelete(Bytes, Expectation, WriteOptions)}. */
+    public CompareAndSetResult compareAndDelete(String key, Expectation expectation, WriteOptions options) {
+        return compareAndDelete(Bytes.ofText(key), expectation, options);
+    }
+
+    /** See {@link #compareAndDelete(Bytes, Expectation)}. */
+    public CompareAndSetResult compareAndDelete(byte[] key, Expectation expectation) {
+        return compareAndDelete(Bytes.copyOf(key), expectation);
+    }
+
+    /** See {@link #compareAndDelete(Bytes, Expectation, WriteOptions)}. */
+    public CompareAndSetResult compareAndDelete(byte[] key, Expectation expectation, WriteOptions options) {
+        return compareAndDelete(Bytes.copyOf(key), expectation, options);
+    }
+
     /** Adds to a 64-bit counter; a key that does not exist counts as 0. */
     public IncrementResult increment(Bytes key, long delta) {
         return await(mayBlock().increment(key, delta), ErrorCode.OUTCOME_UNKNOWN);
@@ -95,6 +241,26 @@ public final class BlockingRingKvClient {
     /** Adds to a 64-bit counter; a key that does not exist counts as 0. */
     public IncrementResult increment(Bytes key, long delta, WriteOptions options) {
         return await(mayBlock().increment(key, delta, options), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
+    /** See {@link #increment(Bytes, long)}. */
+    public IncrementResult increment(String key, long delta) {
+        return increment(Bytes.ofText(key), delta);
+    }
+
+    /** See {@link #increment(Bytes, long, WriteOptions)}. */
+    public IncrementResult increment(String key, long delta, WriteOptions options) {
+        return increment(Bytes.ofText(key), delta, options);
+    }
+
+    /** See {@link #increment(Bytes, long)}. */
+    public IncrementResult increment(byte[] key, long delta) {
+        return increment(Bytes.copyOf(key), delta);
+    }
+
+    /** See {@link #increment(Bytes, long, WriteOptions)}. */
+    public IncrementResult increment(byte[] key, long delta, WriteOptions options) {
+        return increment(Bytes.copyOf(key), delta, options);
     }
 
     /** Applies several writes to one shard atomically. */
@@ -122,6 +288,16 @@ public final class BlockingRingKvClient {
         return await(mayBlock().locate(key), ErrorCode.UNAVAILABLE);
     }
 
+    /** See {@link #locate(Bytes)}. */
+    public KeyLocation locate(String key) {
+        return locate(Bytes.ofText(key));
+    }
+
+    /** See {@link #locate(Bytes)}. */
+    public KeyLocation locate(byte[] key) {
+        return locate(Bytes.copyOf(key));
+    }
+
     /** Returns the status of the cluster. */
     public ClusterStatus status() {
         return await(mayBlock().status(), ErrorCode.UNAVAILABLE);
@@ -140,6 +316,12 @@ public final class BlockingRingKvClient {
     /** Makes later SESSION reads at least as recent as the token. */
     public void joinSession(SessionToken token) {
         await(mayBlock().joinSession(token), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Closes the asynchronous client, and with it all its views. See {@link RingKvClient#close}. */
+    @Override
+    public void close() {
+        client.close();
     }
 
     /** Returns the client if this thread may wait for it. The check comes first, so a refused write is never sent. */

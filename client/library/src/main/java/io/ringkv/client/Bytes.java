@@ -1,5 +1,7 @@
 package io.ringkv.client;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +44,26 @@ public final class Bytes implements Comparable<Bytes> {
     /** Encodes the text as UTF-8. */
     public static Bytes utf8(String text) {
         return wrap(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    /**
+     * Encodes a {@code String} argument as UTF-8. Unlike {@link #utf8}, it does not replace an unpaired surrogate with
+     * a question mark, which would make different strings the same key.
+     *
+     * @throws RingKvException INVALID_ARGUMENT
+     */
+    static Bytes ofText(String text) {
+        int index = 0;
+        while (index < text.length()) {
+            int codePoint = text.codePointAt(index);
+            if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+                throw new RingKvException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "The string has an unpaired surrogate at index " + index + ", which UTF-8 cannot encode");
+            }
+            index += Character.charCount(codePoint);
+        }
+        return utf8(text);
     }
 
     /** Returns the number of bytes. */

@@ -10,6 +10,16 @@ public sealed interface Expectation {
         return new HasValue(value);
     }
 
+    /** See {@link #value(Bytes)}. */
+    static Expectation value(String value) {
+        return value(Bytes.ofText(value));
+    }
+
+    /** See {@link #value(Bytes)}. */
+    static Expectation value(byte[] value) {
+        return value(Bytes.copyOf(value));
+    }
+
     /** The key exists and was last changed at this revision. */
     static Expectation revision(long modRevision) {
         return new HasRevision(modRevision);

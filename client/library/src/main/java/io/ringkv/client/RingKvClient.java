@@ -3,6 +3,7 @@ package io.ringkv.client;
 import io.ringkv.client.wiring.ClientCore;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,6 +19,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p><b>Order.</b> An operation that starts after another one completed sees its effect. Concurrent operations may take
  * effect in either order.
+ *
+ * <p><b>Keys and values</b> are {@link Bytes}. The overloads for {@code byte[]} copy the array. Those for {@code String}
+ * encode it as UTF-8, and throw INVALID_ARGUMENT if it has an unpaired surrogate.
  *
  * <p><b>Threads.</b> Futures complete on an event loop thread, so dependent stages must not block; use the
  * {@code Async} methods of {@link CompletableFuture}. On that thread, {@code join} and {@code get} of an incomplete
@@ -38,7 +42,17 @@ public interface RingKvClient extends AutoCloseable {
         return new ClusterClient(ClientCore.start(options));
     }
 
-    /** Returns a blocking view of this client. */
+    /**
+     * Creates a client with the default options, without waiting for the cluster.
+     *
+     * @param endpoints addresses of servers or managers, such as {@code localhost:7400,localhost:7410}
+     * @throws io.ringkv.common.error.RingKvException ADDRESS_INVALID
+     */
+    static RingKvClient connect(String endpoints) {
+        return connect(ClientOptions.of(endpoints));
+    }
+
+    /** Returns a blocking view of this client. Closing the view closes this client. */
     BlockingRingKvClient blocking();
 
     /** Reads a key with linearizable consistency. */
@@ -49,6 +63,26 @@ public interface RingKvClient extends AutoCloseable {
     /** Reads a key. */
     CompletableFuture<GetResult> get(Bytes key, ReadOptions options);
 
+    /** See {@link #get(Bytes)}. */
+    default CompletableFuture<GetResult> get(String key) {
+        return get(Bytes.ofText(key));
+    }
+
+    /** See {@link #get(Bytes, ReadOptions)}. */
+    default CompletableFuture<GetResult> get(String key, ReadOptions options) {
+        return get(Bytes.ofText(key), options);
+    }
+
+    /** See {@link #get(Bytes)}. */
+    default CompletableFuture<GetResult> get(byte[] key) {
+        return get(Bytes.copyOf(key));
+    }
+
+    /** See {@link #get(Bytes, ReadOptions)}. */
+    default CompletableFuture<GetResult> get(byte[] key, ReadOptions options) {
+        return get(Bytes.copyOf(key), options);
+    }
+
     /** Reads several keys from any shards. Each key is read with linearizable consistency. */
     default CompletableFuture<MultiGetResult> multiGet(Collection<Bytes> keys) {
         return multiGet(keys, ReadOptions.defaults());
@@ -56,6 +90,16 @@ public interface RingKvClient extends AutoCloseable {
 
     /** Reads several keys from any shards. The whole read fails if one shard cannot be read. */
     CompletableFuture<MultiGetResult> multiGet(Collection<Bytes> keys, ReadOptions options);
+
+    /** See {@link #multiGet(Collection)}. */
+    default CompletableFuture<MultiGetResult> multiGet(String... keys) {
+        return multiGet(Arrays.stream(keys).map(Bytes::ofText).toList());
+    }
+
+    /** See {@link #multiGet(Collection)}. */
+    default CompletableFuture<MultiGetResult> multiGet(byte[]... keys) {
+        return multiGet(Arrays.stream(keys).map(Bytes::copyOf).toList());
+    }
 
     /** Sets the value of a key, whether it exists or not. */
     default CompletableFuture<PutResult> put(Bytes key, Bytes value) {
@@ -65,6 +109,36 @@ public interface RingKvClient extends AutoCloseable {
     /** Sets the value of a key, whether it exists or not. */
     CompletableFuture<PutResult> put(Bytes key, Bytes value, WriteOptions options);
 
+    /** See {@link #put(Bytes, Bytes)}. */
+    default CompletableFuture<PutResult> put(String key, String value) {
+        return put(Bytes.ofText(key), Bytes.ofText(value));
+    }
+
+    /** See {@link #put(Bytes, Bytes, WriteOptions)}. */
+    default CompletableFuture<PutResult> put(String key, String value, WriteOptions options) {
+        return put(Bytes.ofText(key), Bytes.ofText(value), options);
+    }
+
+    /** See {@link #put(Bytes, Bytes)}. */
+    default CompletableFuture<PutResult> put(String key, byte[] value) {
+        return put(Bytes.ofText(key), Bytes.copyOf(value));
+    }
+
+    /** See {@link #put(Bytes, Bytes, WriteOptions)}. */
+    default CompletableFuture<PutResult> put(String key, byte[] value, WriteOptions options) {
+        return put(Bytes.ofText(key), Bytes.copyOf(value), options);
+    }
+
+    /** See {@link #put(Bytes, Bytes)}. */
+    default CompletableFuture<PutResult> put(byte[] key, byte[] value) {
+        return put(Bytes.copyOf(key), Bytes.copyOf(value));
+    }
+
+    /** See {@link #put(Bytes, Bytes, WriteOptions)}. */
+    default CompletableFuture<PutResult> put(byte[] key, byte[] value, WriteOptions options) {
+        return put(Bytes.copyOf(key), Bytes.copyOf(value), options);
+    }
+
     /** Removes a key. A missing key is not an error. */
     default CompletableFuture<DeleteResult> delete(Bytes key) {
         return delete(key, WriteOptions.defaults());
@@ -72,6 +146,26 @@ public interface RingKvClient extends AutoCloseable {
 
     /** Removes a key. A missing key is not an error. */
     CompletableFuture<DeleteResult> delete(Bytes key, WriteOptions options);
+
+    /** See {@link #delete(Bytes)}. */
+    default CompletableFuture<DeleteResult> delete(String key) {
+        return delete(Bytes.ofText(key));
+    }
+
+    /** See {@link #delete(Bytes, WriteOptions)}. */
+    default CompletableFuture<DeleteResult> delete(String key, WriteOptions options) {
+        return delete(Bytes.ofText(key), options);
+    }
+
+    /** See {@link #delete(Bytes)}. */
+    default CompletableFuture<DeleteResult> delete(byte[] key) {
+        return delete(Bytes.copyOf(key));
+    }
+
+    /** See {@link #delete(Bytes, WriteOptions)}. */
+    default CompletableFuture<DeleteResult> delete(byte[] key, WriteOptions options) {
+        return delete(Bytes.copyOf(key), options);
+    }
 
     /** Sets the value of a key if the expectation holds when it is applied. */
     default CompletableFuture<CompareAndSetResult> compareAndSet(Bytes key, Expectation expectation, Bytes value) {
@@ -82,6 +176,39 @@ public interface RingKvClient extends AutoCloseable {
     CompletableFuture<CompareAndSetResult> compareAndSet(
             Bytes key, Expectation expectation, Bytes value, WriteOptions options);
 
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndSet(String key, Expectation expectation, String value) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.ofText(value));
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes, WriteOptions)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndSet(
+            String key, Expectation expectation, String value, WriteOptions options) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.ofText(value), options);
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndSet(String key, Expectation expectation, byte[] value) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.copyOf(value));
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes, WriteOptions)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndSet(
+            String key, Expectation expectation, byte[] value, WriteOptions options) {
+        return compareAndSet(Bytes.ofText(key), expectation, Bytes.copyOf(value), options);
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndSet(byte[] key, Expectation expectation, byte[] value) {
+        return compareAndSet(Bytes.copyOf(key), expectation, Bytes.copyOf(value));
+    }
+
+    /** See {@link #compareAndSet(Bytes, Expectation, Bytes, WriteOptions)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndSet(
+            byte[] key, Expectation expectation, byte[] value, WriteOptions options) {
+        return compareAndSet(Bytes.copyOf(key), expectation, Bytes.copyOf(value), options);
+    }
+
     /** Removes a key if the expectation holds when it is applied. */
     default CompletableFuture<CompareAndSetResult> compareAndDelete(Bytes key, Expectation expectation) {
         return compareAndDelete(key, expectation, WriteOptions.defaults());
@@ -89,6 +216,28 @@ public interface RingKvClient extends AutoCloseable {
 
     /** Removes a key if the expectation holds when it is applied. */
     CompletableFuture<CompareAndSetResult> compareAndDelete(Bytes key, Expectation expectation, WriteOptions options);
+
+    /** See {@link #compareAndDelete(Bytes, Expectation)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndDelete(String key, Expectation expectation) {
+        return compareAndDelete(Bytes.ofText(key), expectation);
+    }
+
+    /** See {@link #compareAndDelete(Bytes, Expectation, WriteOptions)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndDelete(
+            String key, Expectation expectation, WriteOptions options) {
+        return compareAndDelete(Bytes.ofText(key), expectation, options);
+    }
+
+    /** See {@link #compareAndDelete(Bytes, Expectation)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndDelete(byte[] key, Expectation expectation) {
+        return compareAndDelete(Bytes.copyOf(key), expectation);
+    }
+
+    /** See {@link #compareAndDelete(Bytes, Expectation, WriteOptions)}. */
+    default CompletableFuture<CompareAndSetResult> compareAndDelete(
+            byte[] key, Expectation expectation, WriteOptions options) {
+        return compareAndDelete(Bytes.copyOf(key), expectation, options);
+    }
 
     /** Adds to a 64-bit counter that is stored as decimal text; a key that does not exist counts as 0. */
     default CompletableFuture<IncrementResult> increment(Bytes key, long delta) {
@@ -100,6 +249,26 @@ public interface RingKvClient extends AutoCloseable {
      * COUNTER_OVERFLOW or NOT_A_COUNTER without changing anything.
      */
     CompletableFuture<IncrementResult> increment(Bytes key, long delta, WriteOptions options);
+
+    /** See {@link #increment(Bytes, long)}. */
+    default CompletableFuture<IncrementResult> increment(String key, long delta) {
+        return increment(Bytes.ofText(key), delta);
+    }
+
+    /** See {@link #increment(Bytes, long, WriteOptions)}. */
+    default CompletableFuture<IncrementResult> increment(String key, long delta, WriteOptions options) {
+        return increment(Bytes.ofText(key), delta, options);
+    }
+
+    /** See {@link #increment(Bytes, long)}. */
+    default CompletableFuture<IncrementResult> increment(byte[] key, long delta) {
+        return increment(Bytes.copyOf(key), delta);
+    }
+
+    /** See {@link #increment(Bytes, long, WriteOptions)}. */
+    default CompletableFuture<IncrementResult> increment(byte[] key, long delta, WriteOptions options) {
+        return increment(Bytes.copyOf(key), delta, options);
+    }
 
     /** Applies several writes to one shard atomically. */
     default CompletableFuture<BatchResult> batch(Batch batch) {
@@ -120,6 +289,16 @@ public interface RingKvClient extends AutoCloseable {
 
     /** Locates a key in the client's current shard map. Waits up to 5 s for the first map. */
     CompletableFuture<KeyLocation> locate(Bytes key);
+
+    /** See {@link #locate(Bytes)}. */
+    default CompletableFuture<KeyLocation> locate(String key) {
+        return locate(Bytes.ofText(key));
+    }
+
+    /** See {@link #locate(Bytes)}. */
+    default CompletableFuture<KeyLocation> locate(byte[] key) {
+        return locate(Bytes.copyOf(key));
+    }
 
     /** Returns the interface for administrative requests to the shard manager. */
     ClusterAdmin admin();

@@ -12,13 +12,15 @@ import java.util.stream.StreamSupport;
 
 /**
  * A blocking iterator over a {@link ScanCursor}. Not thread-safe. {@link #hasNext} throws a
- * {@link io.ringkv.common.error.RingKvException} if a page cannot be read.
+ * {@link io.ringkv.common.error.RingKvException} if a page cannot be read. One for-each loop may iterate over it.
  */
-public final class Scan implements Iterator<KeyValue>, AutoCloseable {
+@SuppressWarnings("IterableAndIterator") // A second call of iterator() fails, so no two loops share a position.
+public final class Scan implements Iterator<KeyValue>, Iterable<KeyValue>, AutoCloseable {
 
     private final ScanCursor cursor;
     private Iterator<KeyValue> page = List.<KeyValue>of().iterator();
     private boolean more = true;
+    private boolean iterated;
 
     Scan(ScanCursor cursor) {
         this.cursor = cursor;
@@ -41,6 +43,20 @@ public final class Scan implements Iterator<KeyValue>, AutoCloseable {
             throw new NoSuchElementException("the scan has ended");
         }
         return page.next();
+    }
+
+    /**
+     * Returns this scan, which continues from its current position.
+     *
+     * @throws IllegalStateException on the second call
+     */
+    @Override
+    public Iterator<KeyValue> iterator() {
+        if (iterated) {
+            throw new IllegalStateException("A scan can be iterated only once. Start a new scan.");
+        }
+        iterated = true;
+        return this;
     }
 
     /** Returns the rest of the scan as a sequential stream. Closing the stream closes the scan. */

@@ -73,12 +73,32 @@ public record ScanRequest(
         return new ScanRequest(ALL.start, ALL.end, prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout);
     }
 
+    /** See {@link #prefix(Bytes)}. */
+    public static ScanRequest prefix(String prefix) {
+        return prefix(Bytes.ofText(prefix));
+    }
+
+    /** See {@link #prefix(Bytes)}. */
+    public static ScanRequest prefix(byte[] prefix) {
+        return prefix(Bytes.copyOf(prefix));
+    }
+
     /**
      * Returns a request for the keys from {@code start}, inclusive, to {@code end}, exclusive. An empty bound is
      * ignored.
      */
     public static ScanRequest range(Bytes start, Bytes end) {
         return new ScanRequest(start, end, ALL.prefix, 0, false, ALL.pageEntries, ALL.consistency, ALL.timeout);
+    }
+
+    /** See {@link #range(Bytes, Bytes)}. */
+    public static ScanRequest range(String start, String end) {
+        return range(Bytes.ofText(start), Bytes.ofText(end));
+    }
+
+    /** See {@link #range(Bytes, Bytes)}. */
+    public static ScanRequest range(byte[] start, byte[] end) {
+        return range(Bytes.copyOf(start), Bytes.copyOf(end));
     }
 
     /** Returns a copy with the given lower bound, for example to resume an earlier scan. */

@@ -38,8 +38,8 @@ final class ClientExample {
 
     static void hello(String endpoints) {
         // region hello
-        try (RingKvClient client = RingKvClient.connect(ClientOptions.of(endpoints))) {
-            client.blocking().put(Bytes.utf8("hello"), Bytes.utf8("world"));
+        try (BlockingRingKvClient client = BlockingRingKvClient.connect(endpoints)) {
+            client.put("hello", "world");
         }
         // endregion
     }
@@ -59,8 +59,8 @@ final class ClientExample {
 
     String putAndGet() {
         // region put-get
-        PutResult put = client.put(Bytes.utf8("user/17/name"), Bytes.utf8("Ada"));
-        GetResult got = client.get(Bytes.utf8("user/17/name"));
+        PutResult put = client.put("user/17/name", "Ada");
+        GetResult got = client.get("user/17/name");
         String name = got.value().map(Bytes::toUtf8).orElse("nobody");
 
         KeyValue entry = got.entry().orElseThrow();
@@ -71,8 +71,8 @@ final class ClientExample {
 
     Optional<CompareAndSetResult> lock() {
         // region compare-and-set
-        Bytes key = Bytes.utf8("leader");
-        CompareAndSetResult result = client.compareAndSet(key, Expectation.absent(), Bytes.utf8("me"));
+        String key = "leader";
+        CompareAndSetResult result = client.compareAndSet(key, Expectation.absent(), "me");
         if (!result.applied()) {
             System.err.println("taken: " + result.refusal().orElseThrow() + " at revision " + result.revision());
             return Optional.empty();
@@ -84,7 +84,7 @@ final class ClientExample {
 
     long count() {
         // region increment
-        long visitors = client.increment(Bytes.utf8("visitors"), 1).value();
+        long visitors = client.increment("visitors", 1).value();
         // endregion
         return visitors;
     }
@@ -92,9 +92,9 @@ final class ClientExample {
     BatchResult transfer() {
         // region batch
         Batch transfer = Batch.builder()
-                .compareAndSet(Bytes.utf8("{bank}/alice"), Expectation.value(Bytes.utf8("100")), Bytes.utf8("70"))
-                .increment(Bytes.utf8("{bank}/bob"), 30)
-                .put(Bytes.utf8("{bank}/last"), Bytes.utf8("alice to bob: 30"))
+                .compareAndSet("{bank}/alice", Expectation.value("100"), "70")
+                .increment("{bank}/bob", 30)
+                .put("{bank}/last", "alice to bob: 30")
                 .build();
         BatchResult result = client.batch(transfer);
         // endregion
@@ -104,12 +104,11 @@ final class ClientExample {
     List<String> readMany() {
         List<String> names = new ArrayList<>();
         // region read-many
-        MultiGetResult several = client.multiGet(List.of(Bytes.utf8("user/17/name"), Bytes.utf8("user/18/name")));
+        MultiGetResult several = client.multiGet("user/17/name", "user/18/name");
         several.entries().values().forEach(entry -> names.add(entry.value().toUtf8()));
 
-        try (Scan scan = client.scan(ScanRequest.prefix(Bytes.utf8("user/")).withLimit(1000))) {
-            while (scan.hasNext()) {
-                KeyValue entry = scan.next();
+        try (Scan scan = client.scan(ScanRequest.prefix("user/").withLimit(1000))) {
+            for (KeyValue entry : scan) {
                 names.add(entry.key() + "=" + entry.value());
             }
         }
@@ -119,8 +118,8 @@ final class ClientExample {
 
     static CompletableFuture<Long> asynchronous(RingKvClient client, Executor executor) {
         // region async
-        CompletableFuture<Long> total = client.increment(Bytes.utf8("orders"), 1)
-                .thenCombine(client.increment(Bytes.utf8("orders/today"), 1), (all, today) -> all.value())
+        CompletableFuture<Long> total = client.increment("orders", 1)
+                .thenCombine(client.increment("orders/today", 1), (all, today) -> all.value())
                 .thenApplyAsync(orders -> slowWork(orders), executor);
         // endregion
         return total;
@@ -132,13 +131,12 @@ final class ClientExample {
 
     static Optional<Bytes> readYourWrites(RingKvClient writer, RingKvClient reader) {
         // region session
-        writer.blocking().put(Bytes.utf8("profile/17"), Bytes.utf8("new picture"));
+        writer.blocking().put("profile/17", "new picture");
         String token = writer.blocking().sessionToken().toString();
 
         reader.blocking().joinSession(SessionToken.parse(token));
         ReadOptions session = ReadOptions.defaults().withConsistency(Consistency.SESSION);
-        Optional<Bytes> picture =
-                reader.blocking().get(Bytes.utf8("profile/17"), session).value();
+        Optional<Bytes> picture = reader.blocking().get("profile/17", session).value();
         // endregion
         return picture;
     }
@@ -146,7 +144,7 @@ final class ClientExample {
     String stale() {
         // region stale
         ReadOptions stale = ReadOptions.defaults().withConsistency(Consistency.STALE);
-        GetResult result = client.get(Bytes.utf8("visitors"), stale);
+        GetResult result = client.get("visitors", stale);
         String age = result.freshness().stalenessMillis().isPresent()
                 ? "at most " + result.freshness().stalenessMillis().getAsLong() + " ms old"
                 : "of unknown age";
