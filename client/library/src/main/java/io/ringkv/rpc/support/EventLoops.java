@@ -3,8 +3,7 @@ package io.ringkv.rpc.support;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
@@ -45,13 +44,12 @@ public final class EventLoops implements AutoCloseable {
      *
      * @param connections creates an unconnected channel
      */
+    @SuppressWarnings("deprecation") // Applications may run on Netty 4.1, which lacks the replacement.
     public static EventLoops start(int threads, String name, ChannelFactory<NioSocketChannel> connections) {
         if (threads < 1) {
             throw new IllegalArgumentException("event loop threads: " + threads + " (expected: 1 or more)");
         }
-        DefaultThreadFactory threadFactory = new DefaultThreadFactory(name, true);
-        return new EventLoops(
-                new MultiThreadIoEventLoopGroup(threads, threadFactory, NioIoHandler.newFactory()), connections);
+        return new EventLoops(new NioEventLoopGroup(threads, new DefaultThreadFactory(name, true)), connections);
     }
 
     /** Wraps an existing group that supports {@link NioSocketChannel}. Closing the result shuts the group down. */
