@@ -21,6 +21,7 @@
 
   <modules>
     <module>client/library</module>
+    <module>client/shaded</module>
     <module>client/cli</module>
     <module>ratis-kv/runtime</module>
     <module>ratis-kv/server</module>
@@ -565,6 +566,11 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-resources-plugin</artifactId>
           <version>3.3.1</version>
+        </plugin>
+        <plugin>
+          <groupId>org.apache.maven.plugins</groupId>
+          <artifactId>maven-shade-plugin</artifactId>
+          <version>3.6.2</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>

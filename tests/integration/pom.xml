@@ -57,6 +57,9 @@
             <!-- Scripts that tests start run what this build built, and build nothing themselves. -->
             <RINGKV_HOME>${ringkv.root}/target/${distribution.name}</RINGKV_HOME>
           </environmentVariables>
+          <systemPropertyVariables>
+            <maven.command>${maven.home}/bin/mvn</maven.command>
+          </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>

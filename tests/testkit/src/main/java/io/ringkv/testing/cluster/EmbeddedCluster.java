@@ -12,6 +12,7 @@ import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
+import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.main.ServerSettings;
@@ -94,6 +95,10 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     /** Like {@link #start(EmbeddedClusterOptions)}, but calls {@code start} to start each server. */
     public static EmbeddedCluster start(EmbeddedClusterOptions options, Function<ServerConfig, ServerProcess> start) {
+        if (ClusterStatus.class.getSuperclass().getName().startsWith("io.ringkv.shaded.")) {
+            throw new IllegalStateException("The servers of the test kit cannot run on ringkv-client-shaded."
+                    + " Declare ringkv-testing before it, so that tests load ringkv-client.");
+        }
         EmbeddedCluster cluster = new EmbeddedCluster(options, start, directoryOf(options));
         try {
             cluster.startAll();

@@ -1,0 +1,61 @@
+package io.ringkv.client.wiring;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns if an application's build has mixed the jars of different releases of gRPC or Netty. Some mixtures work; the
+ * others fail deep inside these libraries, with errors that do not name the cause.
+ */
+final class LibraryVersions {
+
+    private static final Logger log = LoggerFactory.getLogger(LibraryVersions.class);
+
+    /** One class of each jar. */
+    private static final List<String> GRPC =
+            List.of("io.grpc.Channel", "io.grpc.internal.Stream", "io.grpc.netty.NegotiationType");
+
+    private static final List<String> NETTY = List.of(
+            "io.netty.util.ReferenceCounted", "io.netty.channel.ChannelId", "io.netty.handler.codec.http2.Http2Error");
+
+    private static final AtomicBoolean CHECKED = new AtomicBoolean();
+
+    private LibraryVersions() {}
+
+    /** Logs at most once per process and library. */
+    static void warnIfMixed() {
+        if (!CHECKED.getAndSet(true)) {
+            warnIfMixed("gRPC", GRPC, "io.grpc:grpc-bom");
+            warnIfMixed("Netty", NETTY, "io.netty:netty-bom");
+        }
+    }
+
+    private static void warnIfMixed(String library, List<String> classes, String bom) {
+        Set<String> releases = new TreeSet<>();
+        classes.forEach(name -> releaseOf(name).ifPresent(releases::add));
+        if (releases.size() > 1) {
+            log.warn(
+                    "event=mixed-library-versions library={} versions={} advice=\"Import {} into the application's"
+                            + " build, or depend on ringkv-client-shaded instead of ringkv-client.\"",
+                    library,
+                    String.join(",", releases),
+                    bom);
+        }
+    }
+
+    /** The major and minor version in the manifest of the class's jar; empty if it has none. */
+    private static Optional<String> releaseOf(String className) {
+        try {
+            Class<?> type = Class.forName(className, false, LibraryVersions.class.getClassLoader());
+            return Optional.ofNullable(type.getPackage().getImplementationVersion())
+                    .map(version -> version.replaceFirst("^(\\d+\\.\\d+).*", "$1"));
+        } catch (ClassNotFoundException e) {
+            return Optional.empty();
+        }
+    }
+}

@@ -1,0 +1,179 @@
+package io.ringkv.testing.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.BuildVersion;
+import io.ringkv.common.SourceTree;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.junit.RingKvTest;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The artifacts of this build in applications that choose other versions of their libraries. Maven builds the projects
+ * in the test resource {@code applications}, so each runs on the class path that its users would get.
+ */
+@Tag("system")
+@RingKvTest(servers = 1, managers = 1, shards = 1)
+final class ApplicationsIT {
+    private static final String VERSION = BuildVersion.current();
+    private static final Path PROJECTS = SourceTree.path("tests/integration/src/test/resources/applications");
+    private static final Map<String, String> MODULES = Map.of(
+            "ringkv-client", "client/library",
+            "ringkv-client-shaded", "client/shaded",
+            "ringkv-runtime", "ratis-kv/runtime",
+            "ringkv-server", "ratis-kv/server",
+            "ringkv-manager", "shard-manager",
+            "ringkv-testing", "tests/testkit");
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit
+    private static Path directory;
+
+    @BeforeAll
+    static void build() throws IOException, InterruptedException {
+        Path projects = directory.resolve("applications");
+        try (Stream<Path> files = Files.walk(PROJECTS)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, projects.resolve(PROJECTS.relativize(file)));
+            }
+        }
+        List<String> command = List.of(
+                System.getProperty("maven.command", "mvn"),
+                "--batch-mode",
+                "--quiet",
+                "--file=" + projects,
+                "-Dmaven.repo.local=" + repositoryWithThisBuild(),
+                "-Dringkv.version=" + VERSION,
+                "compiler:compile",
+                "dependency:build-classpath");
+        String options = System.getenv().getOrDefault("MAVEN_OPTS", "") + " -XX:TieredStopAtLevel=1";
+        try (CommandRun maven = CommandRun.start(directory, Map.of("MAVEN_OPTS", options), command)) {
+            // The first run downloads the applications' libraries.
+            maven.process().waitFor(3, TimeUnit.MINUTES);
+            assertThat(maven.exitCode()).as(maven.said()).isZero();
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "spring-boot, , netty-transport-4.1.",
+        "protobuf-3, , protobuf-java-3.25.",
+        "protobuf-4, , protobuf-java-4.32.",
+        "grpc, WithGrpc, grpc-netty-1.64.",
+        "shaded, WithGrpc, protobuf-java-3.21.",
+        "test-kit, WithCluster, netty-transport-4.1."
+    })
+    void runsBesideItsOwnLibraries(String project, @Nullable String program, String jar, EmbeddedCluster cluster)
+            throws IOException {
+        assertThat(classPath(project)).contains(jar);
+
+        try (CommandRun run = start(classPath(project), program, cluster)) {
+            assertThat(run.exitCode()).as(run.said()).isZero();
+            assertThat(run.out().lines()).containsExactly("got new", "scanned new", "scanned 7", "status true");
+            assertThat(run.err()).doesNotContain("mixed-library-versions");
+        }
+    }
+
+    @Test
+    void theClientNamesMixedVersionsAndTheWayOut(EmbeddedCluster cluster) throws IOException {
+        try (CommandRun run = start(classPath("mixed"), "OnlyConnect", cluster)) {
+            run.exitCode();
+
+            assertThat(run.err()).contains("event=mixed-library-versions library=gRPC versions=1.64,", "grpc-bom");
+        }
+    }
+
+    @Test
+    void theTestKitSaysToDeclareItBeforeTheShadedClient(EmbeddedCluster cluster) throws IOException {
+        String shadedFirst = jarOf("ringkv-client-shaded") + File.pathSeparator + classPath("test-kit");
+        try (CommandRun run = start(shadedFirst, "WithCluster", cluster)) {
+            assertThat(run.exitCode()).isNotZero();
+            assertThat(run.err()).contains("Declare ringkv-testing before it");
+        }
+    }
+
+    @Test
+    void theShadedClientSharesNoClassWithAnApplication() throws IOException {
+        assertThat(classPath("shaded")).doesNotContain("ringkv-client-" + VERSION, "grpc-netty-1.");
+        try (ZipFile jar = new ZipFile(jarOf("ringkv-client-shaded").toFile())) {
+            assertThat(jar.stream()
+                            .map(ZipEntry::getName)
+                            .filter(name -> name.matches(".*\\.class|META-INF/services/.+")))
+                    .isNotEmpty()
+                    .allMatch(name -> name.matches("(META-INF/services/)?io.ringkv..*"));
+        }
+    }
+
+    private static CommandRun start(String classPath, @Nullable String program, EmbeddedCluster cluster) {
+        return CommandRun.start(
+                directory,
+                Map.of(),
+                List.of(
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-Djava.io.tmpdir=" + directory,
+                        "-cp",
+                        classPath,
+                        program == null
+                                ? "Application"
+                                : PROJECTS.resolve("programs/" + program + ".java")
+                                        .toString(),
+                        cluster.endpoints(),
+                        "{" + UUID.randomUUID() + "}"));
+    }
+
+    private static String classPath(String project) throws IOException {
+        Path target = directory.resolve("applications").resolve(project).resolve("target");
+        return target.resolve("classes") + File.pathSeparator + Files.readString(target.resolve("class-path"));
+    }
+
+    /** A local repository that links to the user's for everything except RingKV, so that nothing is installed there. */
+    private static Path repositoryWithThisBuild() throws IOException {
+        Path users =
+                Path.of(System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository"));
+        Path repository = directory.resolve("repository");
+        linkAllBut("io", users, repository);
+        linkAllBut("ringkv", users.resolve("io"), repository.resolve("io"));
+        install(SourceTree.path("pom.xml"), "ringkv-parent", "pom", repository);
+        for (Map.Entry<String, String> module : MODULES.entrySet()) {
+            install(SourceTree.path(module.getValue() + "/pom.xml"), module.getKey(), "pom", repository);
+            install(jarOf(module.getKey()), module.getKey(), "jar", repository);
+        }
+        return repository;
+    }
+
+    private static void linkAllBut(String name, Path source, Path target) throws IOException {
+        Files.createDirectories(target);
+        try (Stream<Path> entries = Files.list(source)) {
+            for (Path entry : entries.filter(each -> !each.endsWith(name)).toList()) {
+                Files.createSymbolicLink(target.resolve(entry.getFileName()), entry);
+            }
+        }
+    }
+
+    private static void install(Path file, String artifact, String extension, Path repository) throws IOException {
+        Path home = Files.createDirectories(repository.resolve(Path.of("io", "ringkv", artifact, VERSION)));
+        Files.copy(file, home.resolve(artifact + "-" + VERSION + "." + extension));
+    }
+
+    private static Path jarOf(String artifact) {
+        return SourceTree.path(MODULES.get(artifact) + "/target/" + artifact + "-" + VERSION + ".jar");
+    }
+}
