@@ -333,6 +333,24 @@ public abstract class LogStateMachine extends RatisStateMachine {
         return purgeable;
     }
 
+    @Override
+    public final void replaceSnapshotIfDamaged() {
+        SnapshotDirectory.Snapshot latest = snapshots.latest();
+        try {
+            if (latest != null) {
+                checkSnapshot(latest);
+            }
+        } catch (IOException e) {
+            LOG.error("event=snapshot-damaged group={} why=\"{}\"", getGroupId(), e.getMessage());
+            lock.lock();
+            try {
+                progress.request();
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
     /** Under the lock. Returns a reason when the replica failed by it. */
     private @Nullable String pollSnapshots() {
         try {

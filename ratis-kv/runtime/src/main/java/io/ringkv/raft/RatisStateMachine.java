@@ -286,6 +286,9 @@ public abstract class RatisStateMachine extends BaseStateMachine {
         }
     }
 
+    /** Verifies the newest snapshot on the calling thread, and requests a new one if it is damaged or unreadable. */
+    public abstract void replaceSnapshotIfDamaged();
+
     /** The snapshots that are being sent to other members. */
     public final OutgoingSnapshots outgoingSnapshots() {
         return outgoing;

@@ -91,11 +91,12 @@ class RaftSnapshotsIT {
         assertThat(refusing.machine().isPaused()).isFalse();
         assertThat(refusing.machine().failure()).isNull();
 
-        // The next snapshot is good again.
-        for (int i = 0; i < 60; i++) {
-            nodes.write(group, "later" + i);
-        }
-        await("all on " + away, () -> nodes.valuesOn(away, group).size() == 401);
+        // The leader writes a good snapshot, although none is due.
+        nodes.write(group, "later");
+        await("all on " + away, () -> {
+            nodes.awaitLeader(group).machine().tickSnapshots();
+            return nodes.valuesOn(away, group).size() == 342;
+        });
     }
 
     private void damageNewestSnapshot(long id) throws IOException {

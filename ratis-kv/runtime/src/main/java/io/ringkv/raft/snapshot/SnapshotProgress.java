@@ -145,6 +145,11 @@ public final class SnapshotProgress {
         keptIndex = index;
     }
 
+    /** Asks for a snapshot as soon as an entry has been applied since the last one. */
+    public void request() {
+        requested |= !underWay;
+    }
+
     /** Whether the machine should begin a snapshot, or look after the one it began. */
     private boolean wanted(boolean leads, boolean sends) {
         if (underWay || forced != null) {

@@ -1,6 +1,7 @@
 package io.ringkv.raft.snapshot;
 
 import io.ringkv.raft.RaftIds;
+import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -57,6 +58,7 @@ final class SnapshotTransfer implements Callable<Void> {
     private int sentChunks;
     private int acknowledgedChunks;
     private boolean allSent;
+    private boolean isReading = true;
 
     /** @throws IOException if this member no longer leads */
     SnapshotTransfer(
@@ -94,6 +96,10 @@ final class SnapshotTransfer implements Callable<Void> {
             call.finish();
         } catch (IOException | StatusException | RuntimeException e) {
             outgoing.failed(member);
+            if (mayBeDamaged(e)) {
+                // Otherwise every attempt would send the same file until the next snapshot is due.
+                ((RatisStateMachine) division.getStateMachine()).replaceSnapshotIfDamaged();
+            }
             throw new IOException(acknowledgedBytes() + " of " + file.getFileSize() + " bytes were sent: " + e, e);
         }
         outgoing.note(member, new TransferProgress(snapshot.getIndex(), file.getFileSize(), file.getFileSize()));
@@ -109,6 +115,7 @@ final class SnapshotTransfer implements Callable<Void> {
     private void send(
             FileChunkReader chunks, RaftCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call, long member)
             throws IOException, InterruptedException, StatusException {
+        isReading = false;
         long repliedNanos = System.nanoTime();
         while (!allSent || acknowledgedChunks < sentChunks) {
             if (!division.getInfo().isAlive()) {
@@ -133,7 +140,9 @@ final class SnapshotTransfer implements Callable<Void> {
     }
 
     private InstallSnapshotRequestProto nextRequest(FileChunkReader chunks) throws IOException {
+        isReading = true;
         FileChunkProto chunk = chunks.readFileChunk(chunkBytes);
+        isReading = false;
         allSent = chunk.getDone();
         return template.toBuilder()
                 .setSnapshotChunk(SnapshotChunkProto.newBuilder()
@@ -156,8 +165,19 @@ final class SnapshotTransfer implements Callable<Void> {
         follower.setAttemptedToInstallSnapshot();
     }
 
+    /** Whether the receiver has the whole file and has not accepted it yet. */
+    private boolean isVerifying() {
+        return allSent && acknowledgedChunks == sentChunks - 1;
+    }
+
+    /** Whether the file could not be read, or the receiver may have refused it. */
+    private boolean mayBeDamaged(Exception failure) {
+        return !Thread.currentThread().isInterrupted()
+                && (isReading || (failure instanceof StatusException && isVerifying()));
+    }
+
     private void checkSilence(long silentMillis) throws IOException {
-        boolean isVerifying = allSent && acknowledgedChunks == sentChunks - 1;
+        boolean isVerifying = isVerifying();
         long timeoutMillis =
                 STALL_TIMEOUT_MILLIS + (isVerifying ? file.getFileSize() / SLOWEST_CHECK_BYTES_PER_MILLI : 0);
         if (silentMillis > timeoutMillis) {
