@@ -68,10 +68,17 @@ final class MultiGet {
 
     CompletableFuture<MultiGetResult> start() {
         core.run(() -> {
-            core.track(future, options.timeout(), this::expire);
+            core.track(future, options.timeout(), this::deadlinePassed);
             core.whenMapKnown(future, () -> send(List.copyOf(keys)));
         });
         return future;
+    }
+
+    /** A part that is in flight fails by itself now, and knows the cause. */
+    private void deadlinePassed() {
+        if (parts == 0 || waitsFor != null) {
+            expire();
+        }
     }
 
     private void expire() {

@@ -1,6 +1,7 @@
 package io.ringkv.client.connection;
 
 import io.grpc.ManagedChannel;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -100,6 +101,12 @@ public final class ServerLinks implements Transport {
     }
 
     @Override
+    public @Nullable RingKvException rejection(ServerId server) {
+        Link link = links.get(server);
+        return link == null ? null : link.rejection;
+    }
+
+    @Override
     public void send(ServerId server, Attempt attempt) {
         Link link = links.get(server);
         Connection connection = link == null || closed ? null : link.connect();
@@ -164,6 +171,7 @@ public final class ServerLinks implements Transport {
         private long openedAtNanos;
         private int failures;
         private boolean unresponsive;
+        private @Nullable RingKvException rejection;
 
         Link(ServerId server, String address) {
             this.server = server;
@@ -230,6 +238,7 @@ public final class ServerLinks implements Transport {
         @Override
         public void opened(Connection opened) {
             failures = 0;
+            rejection = null;
             unresponsive = false;
             long tookNanos = loop.clock().nanos() - openedAtNanos;
             fastestWelcomeMillis = Math.min(fastestWelcomeMillis, TimeUnit.NANOSECONDS.toMillis(tookNanos));
@@ -256,6 +265,8 @@ public final class ServerLinks implements Transport {
         private void failed(RingKvException reason) {
             long pauseMillis = Math.min(PAUSE_LONGEST_MILLIS, PAUSE_FIRST_MILLIS << Math.min(failures, DOUBLINGS_MAX));
             failures++;
+            boolean isTransient = reason.family() == ErrorFamily.UNAVAILABLE || reason.family() == ErrorFamily.STALE;
+            rejection = isTransient ? null : reason;
             unresponsive = false;
             retryAtNanos = loop.clock().nanos() + TimeUnit.MILLISECONDS.toNanos(pauseMillis);
             metrics.lost();

@@ -13,9 +13,13 @@ final class Failures {
     private Failures() {}
 
     static RingKvException of(PendingOperation operation, ErrorCode code, String sentence) {
+        return of(operation, code, sentence, operation.lastMessage);
+    }
+
+    static RingKvException of(PendingOperation operation, ErrorCode code, String sentence, String reason) {
         return RingKvException.builder(code)
                 .sentence(sentence)
-                .reason(operation.lastMessage)
+                .reason(reason)
                 .retryAfterMillis(code.family() == ErrorFamily.OVERLOADED ? operation.lastRetryAfterMillis : 0)
                 .detail("attempts", operation.attempts)
                 .detail("lastCode", operation.lastCode)

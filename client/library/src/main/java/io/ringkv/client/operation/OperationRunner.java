@@ -147,6 +147,7 @@ public final class OperationRunner {
             return;
         }
         operation.attempts++;
+        operation.route = route;
         ServerId server = choice.choose(operation, route);
         if (server == null) {
             decide(operation, route, null, AttemptOutcome.notSent(), null);
@@ -229,7 +230,7 @@ public final class OperationRunner {
             @Nullable Reply reply) {
         long now = loop.clock().nanos();
         if (attempt != null) {
-            operation.noteAttempt(attempt.server(), outcome);
+            operation.noteAttempt(attempt.server(), outcome, reply);
         }
         boolean inDoubt = operation.doubtful || outcome.kind() == AttemptOutcome.Kind.IN_DOUBT;
         RetryDecision decision =
@@ -332,7 +333,7 @@ public final class OperationRunner {
             return;
         }
         ErrorCode code = RetryPolicy.afterDeadline(operation.mayHaveHadEffect(), operation.lastCode);
-        fail(operation, code, Failures.timedOut(operation));
+        failWithCause(operation, code, Failures.timedOut(operation), null);
     }
 
     private void finish(PendingOperation operation, OperationAttempt attempt, Reply reply, ErrorCode code) {
@@ -343,13 +344,24 @@ public final class OperationRunner {
 
     private void giveUp(
             PendingOperation operation, ShardRoute route, ErrorCode code, ErrorCode cause, @Nullable Reply reply) {
-        if (reply != null && code == cause) {
-            end(operation, code);
-            operation.failed(
-                    RingKvException.fromWire(reply.getCode(), reply.getMessage(), reply.getRetryAfterMillis()));
-        } else {
-            fail(operation, code, Failures.noMoreRetries(operation, code, route, router));
+        String sentence = Failures.noMoreRetries(operation, code, route, router);
+        failWithCause(operation, code, sentence, code == cause ? reply : null);
+    }
+
+    /** Fails with the faults of the shard's replicas if they matter, and otherwise with the rejection if there is one. */
+    private void failWithCause(PendingOperation operation, ErrorCode code, String sentence, @Nullable Reply rejection) {
+        ShardMap map = router.map();
+        RingKvException failure = operation.route == null || map == null
+                ? null
+                : new ShardFaults(operation, operation.route, map, transport).explain(code, sentence);
+        if (failure == null) {
+            failure = rejection == null
+                    ? Failures.of(operation, code, sentence)
+                    : RingKvException.fromWire(
+                            rejection.getCode(), rejection.getMessage(), rejection.getRetryAfterMillis());
         }
+        end(operation, failure.code());
+        operation.failed(failure);
     }
 
     private void fail(PendingOperation operation, ErrorCode code, String sentence) {

@@ -3,14 +3,18 @@ package io.ringkv.client.operation;
 import io.ringkv.client.retry.AttemptOutcome;
 import io.ringkv.client.retry.OperationFacts;
 import io.ringkv.client.retry.RetryDecision.Where;
+import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.session.ShardSession;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.rpc.Failure;
 import io.ringkv.rpc.Reply;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -87,6 +91,13 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     /** Servers whose last reply was UNKNOWN_SHARD without a newer shard record. */
     final List<ServerId> withoutReplica = new ArrayList<>(0);
 
+    /** The route of the last attempt; null before the first. */
+    @Nullable
+    ShardRoute route;
+
+    /** The fault that each server named in its last reply; null until one does. */
+    private @Nullable Map<ServerId, Failure> faults;
+
     /** For subclasses. */
     protected PendingOperation(OperationRequest request) {
         this.request = request;
@@ -111,7 +122,13 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     }
 
     /** Records the outcome of an attempt at the given server. */
-    void noteAttempt(ServerId to, AttemptOutcome outcome) {
+    void noteAttempt(ServerId to, AttemptOutcome outcome, @Nullable Reply reply) {
+        if (reply != null && reply.hasFault()) {
+            faults = faults == null ? new HashMap<>() : faults;
+            faults.put(to, reply.getFault());
+        } else if (faults != null) {
+            faults.remove(to);
+        }
         tried.add(to);
         leaderless.remove(to);
         withoutReplica.remove(to);
@@ -120,6 +137,12 @@ public abstract class PendingOperation extends TimerWheel.Entry {
         } else if (outcome.code() == ErrorCode.UNKNOWN_SHARD && !outcome.mapImproved()) {
             withoutReplica.add(to);
         }
+    }
+
+    /** The fault that the server named in its last reply; null if it named none. */
+    @Nullable
+    Failure faultOf(ServerId voter) {
+        return faults == null ? null : faults.get(voter);
     }
 
     /** Records the error to report if no later attempt succeeds. */

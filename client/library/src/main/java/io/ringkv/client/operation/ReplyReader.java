@@ -11,6 +11,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Reply;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -18,6 +19,9 @@ import org.slf4j.LoggerFactory;
 final class ReplyReader {
 
     private static final Logger log = LoggerFactory.getLogger(ReplyReader.class);
+
+    private static final Set<ErrorCode> CANNOT_LEAD =
+            Set.of(ErrorCode.UNKNOWN_SHARD, ErrorCode.REPLICA_FAILED, ErrorCode.STARTING, ErrorCode.QUORUM_LOST);
 
     private final ShardRouter router;
 
@@ -90,7 +94,7 @@ final class ReplyReader {
     }
 
     private static boolean learnLeader(OperationAttempt attempt, Reply reply, ErrorCode code) {
-        if (code == ErrorCode.UNKNOWN_SHARD) {
+        if (CANNOT_LEAD.contains(code)) {
             // Otherwise this server would be retried as the presumed leader after each backoff, and the others never.
             attempt.route().notLeading(attempt.server());
             return false;

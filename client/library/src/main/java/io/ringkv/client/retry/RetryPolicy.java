@@ -166,7 +166,9 @@ public final class RetryPolicy {
 
     /** Maps the last rejection to a code for the caller, who does not care about individual servers. */
     private static ErrorCode notApplied(ErrorCode last) {
-        if (last.family() == ErrorFamily.OVERLOADED || last.family() == ErrorFamily.UNAVAILABLE) {
+        if (last.family() == ErrorFamily.OVERLOADED
+                || last.family() == ErrorFamily.UNAVAILABLE
+                || last.family() == ErrorFamily.INTERNAL) {
             return last == ErrorCode.CONNECTION_LOST ? ErrorCode.UNAVAILABLE : last;
         }
         return last.family() == ErrorFamily.NOT_LEADER ? ErrorCode.NO_LEADER : ErrorCode.UNAVAILABLE;

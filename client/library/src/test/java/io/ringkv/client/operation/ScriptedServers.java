@@ -138,6 +138,7 @@ final class ScriptedServers implements Transport {
         ErrorCode code;
 
         long retryAfterMillis;
+        String message = "";
 
         /** Without a body, on the shard, and linearizable. */
         Outcome(OperationType type, Duration timeout) {
@@ -158,6 +159,7 @@ final class ScriptedServers implements Transport {
         @Override
         protected void failed(RingKvException failure) {
             code = failure.code();
+            message = String.valueOf(failure.getMessage());
             retryAfterMillis = failure.retryAfterMillis();
         }
     }

@@ -131,6 +131,7 @@ final class RetryPolicyTest {
         "CONNECTION_LOST, UNAVAILABLE",
         "UNKNOWN_SHARD, UNAVAILABLE",
         "SHARD_QUEUE_FULL, SHARD_QUEUE_FULL",
+        "INTERNAL, INTERNAL",
         "NOT_PLACED, NOT_PLACED"
     })
     void whenTimeIsOverTheCallerLearnsWhyNothingWasApplied(ErrorCode last, ErrorCode told) {

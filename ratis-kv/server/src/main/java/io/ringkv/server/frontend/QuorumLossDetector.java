@@ -30,8 +30,12 @@ public final class QuorumLossDetector {
         this.leaderlessMillis = leaderlessMillis;
     }
 
-    /** The refusal, or a better one if the shard can have no leader. */
+    /** The refusal, or a better one if the shard can have no leader or the replica has a fault. */
     public Refusal explain(Refusal refusal, ShardReplica replica) {
+        return withQuorumLoss(refusal, replica).withFault(replica.shard(), replica.fault());
+    }
+
+    private Refusal withQuorumLoss(Refusal refusal, ShardReplica replica) {
         boolean isAboutLeader =
                 refusal.code() == ErrorCode.NOT_LEADER || refusal.code() == ErrorCode.READ_NOT_CONFIRMED;
         if (!isAboutLeader || !refusal.notAppended() || refusal.leader() != null) {

@@ -54,7 +54,9 @@ public final class RedirectHints {
         return owner == null ? refusal : refusal.withRecord(ShardMapMessages.toMessage(owner));
     }
 
-    private @Nullable ShardRecord find(RequestHeader request) {
+    /** The record of the request's shard in this server's map; null if there is none. */
+    @Nullable
+    ShardRecord find(RequestHeader request) {
         ShardMap map = source.shardMap();
         return map == null || request.shard < 1 ? null : map.shard(new ShardId(request.shard));
     }

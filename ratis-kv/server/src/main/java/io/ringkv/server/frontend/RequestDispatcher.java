@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
@@ -106,10 +107,7 @@ final class RequestDispatcher {
         OperationBody body = OperationBody.read(type, request);
         ShardReplica replica = host.replica(new ShardId(request.shard));
         if (replica == null) {
-            return context.records()
-                    .withRecord(
-                            Refusal.of(ErrorCode.UNKNOWN_SHARD, "This server has no replica of shard " + request.shard),
-                            request);
+            return noReplica(request);
         }
         if (replica.incarnation() != request.incarnation) {
             return context.records()
@@ -190,6 +188,14 @@ final class RequestDispatcher {
                 request.bodyLength);
         batchers.of(replica).offer(new WriteRequest(exchange, operation, context));
         return null;
+    }
+
+    private Refusal noReplica(RequestHeader request) {
+        ShardRecord known = context.records().find(request);
+        Refusal refusal = Refusal.of(ErrorCode.UNKNOWN_SHARD, "This server has no replica of shard " + request.shard);
+        return known == null
+                ? refusal
+                : context.records().withRecord(refusal.withFault(known.id(), host.lossOf(known.group())), request);
     }
 
     private Refusal notLeading(ShardReplica replica, RequestHeader request) {

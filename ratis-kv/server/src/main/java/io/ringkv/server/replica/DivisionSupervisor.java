@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
@@ -120,6 +121,7 @@ final class DivisionSupervisor {
             opener.suspend(
                     replica,
                     DISK_FULL_TICKS,
+                    ErrorCode.DISK_FULL,
                     "its log fills the server's memory, because the disk has no space for a snapshot");
         } else if (replica.failure() != null) {
             handleFailed(replica);
@@ -151,7 +153,10 @@ final class DivisionSupervisor {
         if (machine.toldToLeave()) {
             LOG.info("event=replica-excluded shard={} index={}", replica.shard(), machine.appliedIndex());
             opener.suspend(
-                    replica, EXCLUDED_TICKS, "this replica was removed from the shard and is waiting to be deleted");
+                    replica,
+                    EXCLUDED_TICKS,
+                    null,
+                    "this replica was removed from the shard and is waiting to be deleted");
         } else {
             onClosed(replica, machine, "closed unexpectedly");
         }
@@ -163,7 +168,7 @@ final class DivisionSupervisor {
         if (replica.condition().closedAt(index) == SupervisorRules.Action.QUARANTINE) {
             LOG.error("event=replica-quarantined shard={} index={} why=\"{}\"", replica.shard(), index, why);
             metrics.quarantined();
-            opener.suspend(replica, QUARANTINE_TICKS, why + " at index " + index + ", repeatedly");
+            opener.suspend(replica, QUARANTINE_TICKS, ErrorCode.INTERNAL, why + " at index " + index + ", repeatedly");
             return;
         }
         LOG.error("event=division-restored shard={} index={} why=\"{}\"", replica.shard(), index, why);

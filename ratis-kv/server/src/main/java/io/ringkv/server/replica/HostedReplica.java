@@ -211,6 +211,12 @@ public final class HostedReplica implements ShardReplica {
         return failed == null && present.engine().isDamaged() ? present.engine().failure() : failed;
     }
 
+    @Override
+    public @Nullable ReplicaFault fault() {
+        String failed = division == null ? null : failure();
+        return failed == null ? condition.fault() : ReplicaFault.ofState(failed, isDamaged());
+    }
+
     /** Whether the state failed because its store is corrupt, so that rebuilding it would help. */
     boolean isDamaged() {
         ShardStateMachine present = machine;

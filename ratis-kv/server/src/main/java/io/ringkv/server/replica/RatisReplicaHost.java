@@ -289,6 +289,12 @@ public final class RatisReplicaHost implements ReplicaHost {
         return served(replicas.of(group));
     }
 
+    @Override
+    public @Nullable ReplicaFault lossOf(GroupId group) {
+        LedgerEntry entry = ledger.entry(group);
+        return entry == null || entry.state() != LedgerEntry.State.LOST ? null : ReplicaFault.ofLoss(entry.reason());
+    }
+
     private static @Nullable ShardReplica served(@Nullable HostedReplica replica) {
         if (replica == null) {
             return null;

@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.error.ErrorCode;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,7 @@ public final class ReplicaCondition {
 
     private Phase phase = Phase.OPENING;
     private String problem = "";
+    private @Nullable ErrorCode cause;
     private long closedAt = SupervisorRules.NEVER;
     private boolean busy;
     private boolean failureHandled;
@@ -82,8 +84,14 @@ public final class ReplicaCondition {
         return ++openFailures;
     }
 
-    /** Schedules the next attempt after this many ticks. */
-    synchronized void waitTicks(int ticks, String newProblem) {
+    /** Why it waits for its next attempt; null if it does not wait, or not because of a fault. */
+    synchronized @Nullable ReplicaFault fault() {
+        return phase == Phase.WAITING && cause != null ? new ReplicaFault(cause, problem) : null;
+    }
+
+    /** Schedules the next attempt after this many ticks. The cause is null if the problem is not a fault. */
+    synchronized void waitTicks(int ticks, @Nullable ErrorCode newCause, String newProblem) {
+        cause = newCause;
         waitTicks = ticks;
         enter(Phase.WAITING, newProblem);
     }

@@ -18,6 +18,11 @@ public interface ReplicaHost extends AutoCloseable {
     @Nullable
     ShardReplica replica(GroupId group);
 
+    /** Why this server's replica of the group is LOST; null if it is not. */
+    default @Nullable ReplicaFault lossOf(GroupId group) {
+        return null;
+    }
+
     /** All replicas, ordered by shard. */
     List<ShardReplica> replicas();
 

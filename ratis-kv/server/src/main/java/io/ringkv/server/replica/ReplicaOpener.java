@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.LogStateMachine;
 import io.ringkv.raft.RaftDivision;
@@ -130,14 +131,14 @@ public final class ReplicaOpener {
     }
 
     /** Closes a division in the background and keeps it closed for the given number of ticks. */
-    void suspend(HostedReplica replica, int ticks, String why) {
+    void suspend(HostedReplica replica, int ticks, @Nullable ErrorCode cause, String why) {
         if (replica.condition().claim()) {
             replica.condition().enter(ReplicaCondition.Phase.OPENING, why);
             work(replica, () -> {
                 replica.closing();
                 CompletableFuture<Void> unused = raft().close(replica.group(), false)
                         .whenComplete((done, failure) -> {
-                            replica.condition().waitTicks(ticks, why);
+                            replica.condition().waitTicks(ticks, cause, why);
                             replica.condition().release();
                         });
             });
@@ -348,7 +349,8 @@ public final class ReplicaOpener {
     private void waitForNextTry(HostedReplica replica, Throwable failure) {
         int tries = replica.condition().openFailed();
         LOG.error("event=replica-not-opened shard={} tries={}", replica.shard(), tries, failure);
-        replica.condition().waitTicks(SupervisorRules.ticksUntilNextTry(tries), "cannot be opened: " + failure);
+        ReplicaFault fault = ReplicaFault.ofOpening(failure, hasRoom());
+        replica.condition().waitTicks(SupervisorRules.ticksUntilNextTry(tries), fault.code(), fault.reason());
         replica.condition().release();
     }
 

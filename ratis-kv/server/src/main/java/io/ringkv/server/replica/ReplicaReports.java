@@ -13,6 +13,7 @@ import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ReplicaDigests;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Builds the report on one replica that is sent to the manager. */
@@ -55,7 +56,9 @@ final class ReplicaReports {
         long staged = division == null ? 0 : division.staged();
         DivisionState state = division == null ? DivisionState.ABSENT : division.state();
         ReplicaCondition condition = replica.condition();
-        String failure = replica.failure();
+        // The state of a replica that cannot be reopened still has the failure for which it was closed.
+        String problem = condition.problem();
+        String failure = problem.isEmpty() ? Objects.requireNonNullElse(replica.failure(), "") : problem;
         report.setLifeCycle(division == null ? condition.phase().name() : state.lifeCycle())
                 .setRole(state.role())
                 .setTerm(state.term())
@@ -66,7 +69,7 @@ final class ReplicaReports {
                 .setConfigurationTransitional(!state.previousVoters().isEmpty())
                 .setConfigurationIndex(Math.max(0, state.configurationIndex()))
                 .setConfigurationCommitted(state.configurationCommitted())
-                .setFailure(failure != null ? failure : condition.problem());
+                .setFailure(ReplicaFault.truncate(failure));
         if (division != null) {
             LogPosition last = division.lastLogged();
             report.setLastLogTerm(Math.max(0, last.term())).setLastLogIndex(Math.max(0, last.index()));

@@ -6,6 +6,7 @@ import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.shard.EntryOutcome;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One shard's replica on this server, as the frontend and the barrier see it. Hides Ratis.
@@ -28,6 +29,11 @@ public interface ShardReplica {
      */
     default boolean serving() {
         return division().serving();
+    }
+
+    /** Why this replica is unusable for a lasting reason; null if it works, or is merely being opened. */
+    default @Nullable ReplicaFault fault() {
+        return null;
     }
 
     /** How long this replica has known no leader; 0 while it knows one. Other replicas may know differently. */

@@ -7,6 +7,7 @@ import io.ringkv.common.ring.TokenRange;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.replica.DivisionView;
+import io.ringkv.server.replica.ReplicaFault;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.ShardMeta;
@@ -41,6 +42,7 @@ public final class FakeReplica implements ShardReplica {
     private volatile boolean running = true;
     private volatile @Nullable ServerId leaderHint = SELF;
     private volatile long leaderlessMillis;
+    private volatile @Nullable ReplicaFault fault;
 
     public FakeReplica(int shard, TokenRange range) {
         this.shard = new ShardId(shard);
@@ -89,6 +91,15 @@ public final class FakeReplica implements ShardReplica {
     public void lead() {
         leading = true;
         leaderHint = SELF;
+    }
+
+    public void setFault(ReplicaFault value) {
+        fault = value;
+    }
+
+    @Override
+    public @Nullable ReplicaFault fault() {
+        return fault;
     }
 
     public void setReady(boolean value) {

@@ -28,6 +28,7 @@ import io.ringkv.rpc.Request;
 import io.ringkv.rpc.ResolveOp;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.fake.FakeReplica;
+import io.ringkv.server.replica.ReplicaFault;
 import io.ringkv.server.shard.ShardMeta;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -38,6 +39,26 @@ import org.junit.jupiter.api.Test;
 class FrontendRefusalTest {
     @AutoClose
     private final FrontendHarness frontend = new FrontendHarness();
+
+    @Test
+    void namesTheFaultOfAReplicaAndStillSendsTheClientToOthers() {
+        frontend.replica.setFault(new ReplicaFault(ErrorCode.DISK_FULL, "no space"));
+        frontend.replica.loseLeadership(FakeReplica.OTHER);
+        Reply following = frontend.execute(put().build());
+        frontend.replica.setRunning(false);
+        Reply write = frontend.execute(put().build());
+        frontend.barrier.refuse(ErrorCode.STARTING, null);
+        Reply read = frontend.execute(get(new byte[] {1}).build());
+
+        assertRefused(following, ErrorCode.NOT_LEADER);
+        assertThat(following.getLeaderHint()).isEqualTo(FakeReplica.OTHER.value());
+        assertRefused(write, ErrorCode.REPLICA_FAILED);
+        assertRefused(read, ErrorCode.REPLICA_FAILED);
+        assertThat(List.of(following, write, read)).allSatisfy(reply -> {
+            assertThat(reply.getFault().getCode()).isEqualTo(ErrorCode.DISK_FULL.number());
+            assertThat(reply.getMessage()).contains("no space");
+        });
+    }
 
     @Test
     void refusesUnknownShardsWithTheRecordOfTheMap() {

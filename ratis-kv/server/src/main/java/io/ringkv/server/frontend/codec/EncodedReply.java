@@ -2,8 +2,10 @@ package io.ringkv.server.frontend.codec;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.rpc.Failure;
 import io.ringkv.rpc.ShardRecord;
 import io.ringkv.server.frontend.Refusal;
+import io.ringkv.server.replica.ReplicaFault;
 import io.ringkv.server.shard.OperationOutcome;
 import java.nio.charset.StandardCharsets;
 import java.util.EnumMap;
@@ -31,6 +33,7 @@ public final class EncodedReply {
     private static final int DUPLICATE = 14;
     private static final int LOAD = 15;
     private static final int REVISION_SEEN = 16;
+    private static final int FAULT = 60;
 
     private static final byte[] NOTHING = {};
 
@@ -52,6 +55,7 @@ public final class EncodedReply {
     private long stalenessMillis;
     private boolean duplicate;
     private long revisionSeen;
+    private byte[] fault = NOTHING;
 
     private EncodedReply(ErrorCode code) {
         this.code = code;
@@ -104,6 +108,14 @@ public final class EncodedReply {
         ShardRecord record = refusal.newerRecord();
         if (record != null) {
             answer.newerRecord = record.toByteArray();
+        }
+        ReplicaFault fault = refusal.fault();
+        if (fault != null) {
+            answer.fault = Failure.newBuilder()
+                    .setCode(fault.code().number())
+                    .setMessage(fault.reason())
+                    .build()
+                    .toByteArray();
         }
         return answer;
     }
@@ -167,6 +179,7 @@ public final class EncodedReply {
         out.writeBool(DUPLICATE, duplicate);
         out.writeVarint(LOAD, load);
         out.writeVarint(REVISION_SEEN, revisionSeen);
+        out.writeBytes(FAULT, fault);
     }
 
     private int sizeWithoutBody(long id, int load) {
@@ -184,7 +197,8 @@ public final class EncodedReply {
                 + WireBuffer.sizeOfVarint(STALENESS_MILLIS, stalenessMillis)
                 + WireBuffer.sizeOfBool(DUPLICATE, duplicate)
                 + WireBuffer.sizeOfVarint(LOAD, load)
-                + WireBuffer.sizeOfVarint(REVISION_SEEN, revisionSeen);
+                + WireBuffer.sizeOfVarint(REVISION_SEEN, revisionSeen)
+                + WireBuffer.sizeOfBytes(FAULT, fault.length);
     }
 
     private static byte[] generalMessage(ErrorCode code) {

@@ -207,7 +207,8 @@ public final class ReadExecutor {
     /** The rejection of a read on a replica that has no open state, because it is starting or has failed. */
     public static Refusal notServing(ShardReplica replica) {
         ErrorCode code = replica.division().running() ? ErrorCode.REPLICA_FAILED : ErrorCode.STARTING;
-        return Refusal.of(code, "The replica of shard " + replica.shard() + " on this server is not serving");
+        return Refusal.of(code, "The replica of shard " + replica.shard() + " on this server is not serving")
+                .withFault(replica.shard(), replica.fault());
     }
 
     /** Reads and builds the reply; null if the read is confined to the heap and needs the store. */
