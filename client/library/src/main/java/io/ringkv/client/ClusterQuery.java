@@ -4,8 +4,10 @@ import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.rpc.support.FailureStatus;
 import java.time.Duration;
@@ -23,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterQuery<P> {
 
-    private static final long ATTEMPT_MILLIS_MAX = 2_000;
+    private static final long ATTEMPT_MILLIS = 2_000;
     private static final long PAUSE_MILLIS = 50;
 
     private final ClientCore core;
@@ -80,12 +82,34 @@ final class ClusterQuery<P> {
         long remainingMillis = deadline.remainingMillis(core.loop().clock());
         Optional<ManagedChannel> channel = core.clusterChannel();
         if (remainingMillis == 0) {
-            future.completeExceptionally(lastFailure == null ? core.noRoute() : lastFailure);
+            future.completeExceptionally(finalFailure());
         } else if (channel.isEmpty()) {
             pause();
         } else {
-            question.ask(channel.get(), Math.min(ATTEMPT_MILLIS_MAX, remainingMillis), new Answer());
+            question.ask(channel.get(), Math.min(attemptMillis(), remainingMillis), new Answer());
         }
+    }
+
+    /** An answer may describe every shard, so each one extends the time after which another process is asked. */
+    private long attemptMillis() {
+        ShardMap map = core.router().map();
+        return ATTEMPT_MILLIS + (map == null ? 0 : map.shards().size());
+    }
+
+    private RingKvException finalFailure() {
+        RingKvException last = lastFailure;
+        if (last == null || (core.router().map() == null && !namesCause(last))) {
+            return core.noRoute();
+        }
+        // A query changes nothing, so its outcome is never in doubt. The caller of a change tracks doubt itself.
+        return last.family() == ErrorFamily.OUTCOME_UNKNOWN
+                ? new RingKvException(ErrorCode.UNAVAILABLE, "No process answered in time")
+                : last;
+    }
+
+    /** Whether a process said why it failed, as opposed to not answering. */
+    private static boolean namesCause(RingKvException failure) {
+        return failure.code() != failure.family().generalCode() && !FailureStatus.isOtherProtocol(failure);
     }
 
     private void pause() {
@@ -97,7 +121,9 @@ final class ClusterQuery<P> {
             future.completeExceptionally(failure);
             return;
         }
-        lastFailure = failure;
+        if (lastFailure == null || namesCause(failure) || !namesCause(lastFailure)) {
+            lastFailure = failure;
+        }
         core.abandonClusterChannel(failure);
         pause();
     }

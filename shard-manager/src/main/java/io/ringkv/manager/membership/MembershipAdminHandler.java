@@ -25,6 +25,7 @@ import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.PlannedStep;
 import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -107,6 +108,11 @@ final class MembershipAdminHandler {
         }
         HostPort address = HostPort.parse(known == null ? name : known.clientAddress());
         return calls.identify(address)
+                // A port that speaks another protocol counts as a process that is not a manager.
+                .exceptionallyCompose(
+                        failure -> known == null && FailureStatus.isOtherProtocol(FailureStatus.toException(failure))
+                                ? CompletableFuture.completedFuture(ProcessIdentity.getDefaultInstance())
+                                : CompletableFuture.failedFuture(failure))
                 .handle((answer, failure) ->
                         new Candidate(known != null ? known : byId(answer), failure == null ? answer : null));
     }

@@ -9,6 +9,7 @@ import io.ringkv.client.fake.FakeCluster;
 import io.ringkv.client.fake.FakeServer;
 import io.ringkv.client.fake.Reaction;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -16,6 +17,7 @@ import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.ForgetfulRelay;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
@@ -324,6 +326,32 @@ final class ConnectionIT {
         server.advertise(relay.address());
         cluster.publish(1 + server.id().value());
         return relay;
+    }
+
+    @Test
+    void serversOfAnotherClusterAreNotReportedAsUnavailable() {
+        cluster.servers().forEach(server -> server.setClaims(new ClusterId(new UUID(9, 9)), server.id()));
+        ReadOptions hasty = ReadOptions.defaults().withTimeout(Duration.ofMillis(300));
+
+        Awaiting.until(() -> codeOf(client.get(KEY, hasty)) == ErrorCode.WRONG_CLUSTER);
+        Awaiting.until(() -> codeOf(client.multiGet(List.of(KEY), hasty)) == ErrorCode.WRONG_CLUSTER);
+    }
+
+    @Test
+    void aStatusThatIsNotAnsweredHasNoUnknownOutcome() {
+        blocking.get(KEY, PATIENT);
+        cluster.servers().forEach(server -> server.setSilent(true));
+
+        ErrorCode code = codeOf(client.status(ReadOptions.defaults().withTimeout(Duration.ofMillis(300))));
+
+        assertThat(code.family()).isEqualTo(ErrorFamily.UNAVAILABLE);
+    }
+
+    private static ErrorCode codeOf(CompletableFuture<?> request) {
+        return request.handle((result, failure) -> failure == null
+                        ? ErrorCode.OK
+                        : FailureStatus.toException(failure).code())
+                .join();
     }
 
     @Test

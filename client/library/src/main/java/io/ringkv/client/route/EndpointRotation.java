@@ -128,6 +128,13 @@ final class EndpointRotation {
                 .append(": ")
                 .append(problem.details()
                         .getOrDefault(FailureStatus.REASON, problem.code().name())));
+        if (problems.size() >= Math.min(endpoints.size(), PROBLEMS_MAX)
+                && problems.values().stream().allMatch(FailureStatus::isOtherProtocol)) {
+            return RingKvException.builder(ErrorCode.MALFORMED_FRAME)
+                    .sentence("None of the addresses " + endpoints + " is the client port of a server or manager")
+                    .reason(reasons.toString())
+                    .build();
+        }
         ErrorCode code = reachedWithoutMap ? ErrorCode.NOT_BOOTSTRAPPED : ErrorCode.NO_ENDPOINT_REACHABLE;
         return RingKvException.builder(code)
                 .sentence(

@@ -180,8 +180,8 @@ public enum ErrorCode {
             "Create it with ringkv cluster bootstrap --managers A,B,C."),
     NOT_PLACED(
             810,
-            "The shards are not placed yet because too few servers have joined.",
-            "Start the missing servers; see ringkv status."),
+            "The shards are not placed yet, because too few servers have joined or one has too little memory.",
+            "Run ringkv status to see what the placement waits for."),
     REPLICA_FAILED(
             811,
             "This replica stopped serving because of an error.",

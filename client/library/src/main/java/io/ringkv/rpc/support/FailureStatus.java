@@ -113,13 +113,26 @@ public final class FailureStatus {
             return fromMessage(failure);
         }
         String reason = reasonOf(status);
-        RingKvException.Builder builder = RingKvException.builder(codeOf(status.getCode()))
+        RingKvException.Builder builder = RingKvException.builder(
+                        isTooLarge(status) ? ErrorCode.FRAME_TOO_LARGE : codeOf(status.getCode()))
                 .sentence("The call ended with gRPC status " + status.getCode())
                 .reason(reason);
         if (!reason.isEmpty()) {
             builder.detail(REASON, reason);
         }
         return builder.build();
+    }
+
+    /** gRPC uses the status of overload for this, although the message will not fit on a later attempt either. */
+    private static boolean isTooLarge(Status status) {
+        return status.getCode() == Status.Code.RESOURCE_EXHAUSTED
+                && reasonOf(status).contains("exceeds maximum size");
+    }
+
+    /** Whether a call failed because its port serves other gRPC services, or does not speak HTTP/2 at all. */
+    public static boolean isOtherProtocol(RingKvException failure) {
+        return failure.code() == ErrorCode.OPERATION_UNSUPPORTED
+                || failure.details().getOrDefault(REASON, "").contains("First received frame was not SETTINGS");
     }
 
     /** Returns the root cause, such as a refused connection, which says more than the exceptions that wrap it. */

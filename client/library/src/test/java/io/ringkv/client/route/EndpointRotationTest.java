@@ -24,6 +24,17 @@ final class EndpointRotationTest {
     private final EndpointRotation rotation = new EndpointRotation(List.of(A, B), new Random(1));
 
     @Test
+    void saysSoIfNoAddressIsAClientPort() {
+        rotation.failed(A, FailureStatus.fromStatus(Status.UNIMPLEMENTED, null));
+        rotation.failed(B, refused());
+        assertThat(rotation.explain().code()).isEqualTo(ErrorCode.NO_ENDPOINT_REACHABLE);
+
+        Status http = Status.INTERNAL.withCause(new IllegalStateException("First received frame was not SETTINGS."));
+        rotation.failed(B, FailureStatus.fromStatus(http, null));
+        assertThat(rotation.explain().code()).isEqualTo(ErrorCode.MALFORMED_FRAME);
+    }
+
+    @Test
     void triesOneAfterTheOtherAndPausesAfterARound() {
         HostPort first = rotation.next(null);
         assertThat(rotation.failed(first, refused())).isZero();

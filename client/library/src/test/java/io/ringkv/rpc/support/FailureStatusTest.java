@@ -33,6 +33,13 @@ final class FailureStatusTest {
     }
 
     @Test
+    void aMessageAboveTheLimitIsNotOverload() {
+        Status status = Status.RESOURCE_EXHAUSTED.withDescription("gRPC message exceeds maximum size 4194304: 5000000");
+
+        assertThat(FailureStatus.fromStatus(status, null).code()).isEqualTo(ErrorCode.FRAME_TOO_LARGE);
+    }
+
+    @Test
     void unexpectedErrorsAreInternal() {
         RingKvException received =
                 FailureStatus.toException(FailureStatus.toStatus(new IllegalStateException("broken invariant")));
