@@ -7,6 +7,7 @@ import io.ringkv.manager.control.admin.StatusReport;
 import io.ringkv.manager.state.Clusters;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Disagreement;
+import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
@@ -15,6 +16,48 @@ import org.junit.jupiter.api.Test;
 
 /** What the leader tells of the cluster. */
 class LeaderReportsTest extends LeadingManager {
+    @Test
+    void doesNotCountALeaderWhoseStateHasFailed() {
+        lead(Clusters.bootstrapRecord(3, 1, 3));
+        join(1, 2, 3);
+        beatAll(3);
+        server(1).leads(1, 5);
+        server(1)
+                .replicas
+                .replaceAll((shard, report) ->
+                        report.toBuilder().setFailure("failed at 7").build());
+        beatAll(1);
+
+        assertThat(status().getShards(0).getLeader()).isZero();
+        assertThat(status().getShards(0).getReplicasList())
+                .extracting(ReplicaStatus::getFailure)
+                .contains("failed at 7");
+    }
+
+    @Test
+    void countsOnlyWhatIsStillPlacedOnAnUnresponsiveServer() {
+        lead(Clusters.bootstrapRecord(4, 4, 3));
+        join(1, 2, 3, 4);
+        beatAll(3);
+        for (int shard = 1; shard <= 4; shard++) {
+            server(1)
+                    .replicas
+                    .put(
+                            shard,
+                            ReplicaReport.newBuilder()
+                                    .setShard(shard)
+                                    .setKeys(10)
+                                    .build());
+        }
+        beatAll(1);
+        assertThat(status().getServers(0).getKeys()).isEqualTo(40);
+
+        tick(10);
+
+        assertThat(status().getServers(0).getReplicas()).isEqualTo(3);
+        assertThat(status().getServers(0).getKeys()).isEqualTo(30);
+    }
+
     @Test
     void reportsWhatServersSay() {
         lead(Clusters.bootstrapRecord(3, 3, 3));

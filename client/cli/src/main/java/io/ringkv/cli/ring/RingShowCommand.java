@@ -68,7 +68,7 @@ public final class RingShowCommand extends InspectCommand {
         }
         List<RingPicture.Arc> arcs = new ArrayList<>();
         for (ShardStatus shard : view.shards()) {
-            arcs.add(arc(shard, places));
+            arcs.add(arc(view, shard, places));
         }
         arcs.sort(Comparator.comparing(arc -> arc.range().endInclusive()));
         boolean isHealthy = view.problems().isEmpty();
@@ -88,29 +88,25 @@ public final class RingShowCommand extends InspectCommand {
     }
 
     private static RingPicture.Server server(ClusterView view, ServerStatus server) {
-        long id = server.getServer().getServerId();
         String zone = server.getServer().getZone();
         String state = ClusterView.state(server.getServer().getState());
-        int replicas = (int) view.shards().stream()
-                .filter(shard ->
-                        shard.getRecord().getReplicasList().stream().anyMatch(replica -> replica.getServerId() == id))
-                .count();
         return new RingPicture.Server(
                 server.getServer().getLabel(),
                 zone.isEmpty() ? state : state + ", zone " + zone,
                 ShardMapMessages.fromMessage(server.getServer().getState()) == ServerState.ACTIVE,
-                replicas,
+                view.placedReplicas(server),
                 view.leaders(server),
                 server.getDataBytes());
     }
 
-    private static RingPicture.Arc arc(ShardStatus shard, Map<Long, Integer> places) {
+    private static RingPicture.Arc arc(ClusterView view, ShardStatus shard, Map<Long, Integer> places) {
         Map<Long, ReplicaStatus> reports = new HashMap<>();
         shard.getReplicasList().forEach(replica -> reports.put(replica.getServerId(), replica));
         List<RingPicture.Copy> copies = shard.getRecord().getReplicasList().stream()
                 .filter(replica -> places.containsKey(replica.getServerId()))
                 .map(replica -> new RingPicture.Copy(
-                        places.getOrDefault(replica.getServerId(), -1), isWell(reports.get(replica.getServerId()))))
+                        places.getOrDefault(replica.getServerId(), -1),
+                        view.isInService(replica.getServerId()) && isWell(reports.get(replica.getServerId()))))
                 .toList();
         return new RingPicture.Arc(
                 shard.getRecord().getShard(),

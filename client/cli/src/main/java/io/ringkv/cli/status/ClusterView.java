@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,16 +34,22 @@ public final class ClusterView {
     private static final int RANGES_NAMED = 8;
 
     private final ClusterStatus status;
-    private final Map<Long, String> labels = new LinkedHashMap<>();
+    private final List<ShardStatus> shards;
+    private final Map<Long, ServerStatus> serversById = new HashMap<>();
     private final Set<Long> activeServers = new HashSet<>();
     private final Set<Long> readOnlyServers = new HashSet<>();
     private final Map<Long, Integer> shardsByLeader = new HashMap<>();
+    private final Map<Long, Integer> placedByServer = new HashMap<>();
 
     public ClusterView(ClusterStatus status) {
         this.status = status;
+        this.shards = status.getShardsList().stream()
+                .sorted(Comparator.comparingInt(
+                        (ShardStatus shard) -> shard.getRecord().getShard()))
+                .toList();
         for (ServerStatus server : status.getServersList()) {
             long id = server.getServer().getServerId();
-            labels.put(id, server.getServer().getLabel());
+            serversById.put(id, server);
             if (isInService(server)) {
                 activeServers.add(id);
             }
@@ -54,6 +59,9 @@ public final class ClusterView {
         }
         for (ShardStatus shard : status.getShardsList()) {
             shardsByLeader.merge(shard.getLeader(), 1, Integer::sum);
+            shard.getRecord()
+                    .getReplicasList()
+                    .forEach(replica -> placedByServer.merge(replica.getServerId(), 1, Integer::sum));
         }
     }
 
@@ -96,10 +104,7 @@ public final class ClusterView {
     }
 
     public List<ShardStatus> shards() {
-        return status.getShardsList().stream()
-                .sorted(Comparator.comparingInt(
-                        (ShardStatus shard) -> shard.getRecord().getShard()))
-                .toList();
+        return shards;
     }
 
     int shardsWithLeader() {
@@ -131,8 +136,28 @@ public final class ClusterView {
 
     /** Label of a server, or its id when it is not known. */
     public String label(long serverId) {
-        String label = labels.get(serverId);
-        return label != null && !label.isEmpty() ? label : new ServerId(serverId).toString();
+        String label = server(serverId).getServer().getLabel();
+        return label.isEmpty() ? new ServerId(serverId).toString() : label;
+    }
+
+    /** The default instance if the server is not known. */
+    ServerStatus server(long serverId) {
+        return serversById.getOrDefault(serverId, ServerStatus.getDefaultInstance());
+    }
+
+    /** Whether the server is ACTIVE or DRAINING. The reports of any other server are out of date. */
+    public boolean isInService(long serverId) {
+        return activeServers.contains(serverId);
+    }
+
+    /** How many replicas the shard map places on a server. */
+    public int placedReplicas(ServerStatus server) {
+        return placedByServer.getOrDefault(server.getServer().getServerId(), 0);
+    }
+
+    /** How many replicas a server reports, or how many are placed on it if it does not report now. */
+    int replicaCount(ServerStatus server) {
+        return isInService(server) && server.hasHeartbeatAgeMillis() ? server.getReplicas() : placedReplicas(server);
     }
 
     /** Label of the leader, or {@code -}. */
@@ -240,6 +265,7 @@ public final class ClusterView {
                 .toList();
         addList(problems, disagreeing, "without a majority of replicas that agree");
         addList(problems, leaderless, "without a leader");
+        problems.addAll(ShardCauses.summary(this));
         addList(problems, full, "led by a server whose disk is full, so new data is refused");
         addList(problems, underReplicated, "under-replicated");
         List<String> late = shards().stream()

@@ -69,7 +69,7 @@ public abstract class InspectCommand extends ClientCommand {
         object.put(
                 "maintenanceLeftMillis", server.hasMaintenanceLeftMillis() ? server.getMaintenanceLeftMillis() : null);
         object.put("heartbeatAgeMillis", server.hasHeartbeatAgeMillis() ? server.getHeartbeatAgeMillis() : null);
-        object.put("replicas", server.getReplicas());
+        object.put("replicas", view.replicaCount(server));
         object.put("leaders", view.leaders(server));
         object.put("keys", server.getKeys());
         object.put("dataBytes", server.getDataBytes());
@@ -110,6 +110,7 @@ public abstract class InspectCommand extends ClientCommand {
         object.put("replicas", view.replicaLabels(shard));
         object.put("healthyReplicas", shard.getHealthyReplicas());
         object.put("catchingUp", view.catchingUp(shard));
+        object.put("causes", ShardCauses.of(view, shard));
         object.put("term", shard.getTerm());
         object.put("incarnation", shard.getRecord().getIncarnation());
         object.put("rangeEpoch", shard.getRecord().getRangeEpoch());

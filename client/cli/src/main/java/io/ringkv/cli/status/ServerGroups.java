@@ -53,7 +53,7 @@ final class ServerGroups {
                                     .map(server -> server.getServer().getLabel())
                                     .toList(),
                             RANGES_MAX));
-            cells.add(range(servers, ServerStatus::getReplicas));
+            cells.add(range(servers, view::replicaCount));
             cells.add(range(servers, view::leaders));
             cells.add(statistics(servers, ServerStatus::getKeys).getSum());
             cells.add(

@@ -242,7 +242,7 @@ public final class StatusCommand extends InspectCommand {
                     coloredState(server, console),
                     server.getServer().getClientAddress(),
                     server.hasHeartbeatAgeMillis() ? Sizes.millis(server.getHeartbeatAgeMillis()) + " ago" : "-",
-                    server.getReplicas(),
+                    view.replicaCount(server),
                     view.leaders(server),
                     server.getKeys(),
                     Sizes.bytes(server.getDataBytes()),

@@ -10,6 +10,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Disagreement;
+import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ManagerRecord;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.Replica;
@@ -25,6 +26,50 @@ import org.junit.jupiter.api.Test;
 
 public final class ClusterViewTest {
     private final MemoryClient client = new MemoryClient();
+
+    @Test
+    void namesWhyAShardHasNoLeader() {
+        ClusterStatus.Builder status = healthy();
+        status.getServersBuilder(1).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN);
+        status.getShardsBuilderList().forEach(shard -> shard.setLeader(0).setHealthyReplicas(1));
+        status.getShardsBuilder(5).getReplicasBuilder(0).setFailure("cannot be opened: /data/\u001b[2J");
+        status.getShardsBuilder(5)
+                .getReplicasBuilder(2)
+                .setLedgerState(LedgerState.LEDGER_STATE_LOST)
+                .setFailure("its directory is missing");
+        client.status = status.build();
+
+        assertThat(CommandRun.of(client, "status").out())
+                .contains("shard 6 has no leader: s1: cannot be opened: /data/\\x1b[2J; s2 is DOWN;"
+                        + " s10 has lost its replica: its directory is missing")
+                .contains("shard 1 has no leader: s2 is DOWN\n", "for the causes of 1 more");
+        assertThat(CommandRun.of(client, "shard", "list", "-o", "jsonl").out()).contains("\"causes\":[\"s2 is DOWN\"]");
+    }
+
+    @Test
+    void namesAFailedReplicaOfAShardThatHasALeader() {
+        ClusterStatus.Builder status = healthy();
+        status.getShardsBuilder(3).setHealthyReplicas(2).getReplicasBuilder(0).setFailure("no space");
+
+        assertThat(new ClusterView(status.build()).problems())
+                .containsExactly("shard 4 has a failed replica: s1: no space", "1 shard is under-replicated: 4");
+    }
+
+    @Test
+    void agreesWithRingShowAboutTheReplicasOfADeadServer() {
+        ClusterStatus.Builder status = healthy();
+        status.getServersBuilder(2).getServerBuilder().setState(ServerState.SERVER_STATE_DOWN);
+        status.getShardsBuilderList().forEach(shard -> shard.setLeader(1));
+        status.getShardsBuilder(0).getRecordBuilder().removeReplicas(2);
+        status.getShardsBuilder(1).getRecordBuilder().removeReplicas(2);
+        client.status = status.build();
+
+        assertThat(CommandRun.of(client, "status").out()).containsPattern("s10 +DOWN .* ago +4 +0 ");
+        assertThat(CommandRun.of(client, "ring", "show").out()).contains("s10  leads 0 of 4");
+        assertThat(CommandRun.of(client, "ring", "show", "-o", "svg").out().split("<path class=\"bad\"", -1))
+                .as("four hollow replicas")
+                .hasSize(5);
+    }
 
     @Test
     void wholeClusterHasNoProblems() {
@@ -95,6 +140,7 @@ public final class ClusterViewTest {
                     .setState(number % 20 == 7 ? ServerState.SERVER_STATE_DOWN : ServerState.SERVER_STATE_ACTIVE);
             status.addServers(ServerStatus.newBuilder()
                     .setServer(record)
+                    .setHeartbeatAgeMillis(120)
                     .setReplicas(5 + number % 3)
                     .setKeys(10)
                     .setDataBytes(1_000_000)

@@ -2,6 +2,7 @@ package io.ringkv.manager.control.admin;
 
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
@@ -42,12 +43,16 @@ public final class StatusReport {
     private static final Set<ServerState> SHOULD_BE_HEARD =
             EnumSet.of(ServerState.JOINING, ServerState.ACTIVE, ServerState.DRAINING);
 
+    /** The reasons of all failed replicas together. Further ones are left out, so that the status fits a message. */
+    private static final int FAILURE_CHARS_MAX = 4 << 20;
+
     private final ClusterState state;
     private final Leadership leadership;
     private final ManagerId self;
     private final Map<ManagerId, Long> silentMillis;
     private final @Nullable ClusterController controller;
     private final Map<ServerId, Integer> leaders;
+    private long failureChars;
 
     /**
      * A report.
@@ -133,7 +138,7 @@ public final class StatusReport {
         }
         HeartbeatRequest latest = controller.heartbeats().latest(record.id());
         if (latest != null) {
-            addReported(status, record.id(), latest);
+            addReported(status, record.id(), latest, controller.detector().isHeard(record.id()));
         }
         return status.build();
     }
@@ -147,11 +152,14 @@ public final class StatusReport {
                 : record.state();
     }
 
-    private void addReported(ServerStatus.Builder status, ServerId server, HeartbeatRequest latest) {
+    private void addReported(ServerStatus.Builder status, ServerId server, HeartbeatRequest latest, boolean isHeard) {
         int replicas = 0;
         long bytes = 0;
         long keys = 0;
         for (ReplicaReport report : latest.getReplicasList()) {
+            if (!isHeard && !isPlacedOn(server, report)) {
+                continue; // replaced since the server's last heartbeat
+            }
             replicas += isThere(report) ? 1 : 0;
             bytes += report.getDataBytes();
             keys += report.getKeys();
@@ -169,16 +177,28 @@ public final class StatusReport {
         }
     }
 
+    private boolean isPlacedOn(ServerId server, ReplicaReport report) {
+        ManagedShard shard = report.getShard() < 1 ? null : state.shards().get(new ShardId(report.getShard()));
+        return shard != null && shard.record().voters().contains(server);
+    }
+
     /** A ledger also lists replicas that no longer exist. */
     private static boolean isThere(ReplicaReport report) {
         return report.getLedgerState() != LedgerState.LEDGER_STATE_REMOVED
                 && report.getLedgerState() != LedgerState.LEDGER_STATE_LOST;
     }
 
-    /** Ignores an unresponsive server, which may no longer lead. Of two leaders, the one with the later term counts. */
+    /**
+     * Ignores an unresponsive server, which may no longer lead, and a failed replica, which serves nothing. Of two
+     * leaders, the one with the later term counts.
+     */
     private static @Nullable Leader leaderOf(ManagedShard shard, ClusterController controller) {
         Leader leader = controller.heartbeats().leaderOf(shard);
-        return leader != null && controller.detector().isHeard(leader.server()) ? leader : null;
+        return leader != null
+                        && leader.report().getFailure().isEmpty()
+                        && controller.detector().isHeard(leader.server())
+                ? leader
+                : null;
     }
 
     private static Map<ServerId, Integer> countLeaders(ClusterState state, ClusterController controller) {
@@ -226,11 +246,14 @@ public final class StatusReport {
         return status.build();
     }
 
-    private static ReplicaStatus replica(ServerId server, @Nullable ReplicaReport report, boolean hasCaughtUp) {
+    private ReplicaStatus replica(ServerId server, @Nullable ReplicaReport report, boolean hasCaughtUp) {
         ReplicaStatus.Builder status = ReplicaStatus.newBuilder().setServerId(server.value());
         if (report == null) {
             return status.build();
         }
+        failureChars += report.getFailure().length();
+        boolean isLeftOut =
+                failureChars > FAILURE_CHARS_MAX && !report.getFailure().isEmpty();
         return status.setReported(true)
                 .setLifeCycle(report.getLifeCycle())
                 .setRole(report.getRole())
@@ -238,7 +261,7 @@ public final class StatusReport {
                 .setLedgerState(report.getLedgerState())
                 .setAppliedIndex(report.getAppliedIndex())
                 .setCommitIndex(report.getCommitIndex())
-                .setFailure(report.getFailure())
+                .setFailure(isLeftOut ? "see the server's log" : report.getFailure())
                 .setCaughtUp(hasCaughtUp)
                 .setDigestIndex(report.getStateDigest().getIndex())
                 .setDigest(report.getStateDigest().getDigest())
