@@ -37,6 +37,9 @@ final class MergingScan implements ScanCursor {
 
     private static final int PAGE_BYTES_MIN = 64 << 10;
     private static final int PAGE_ENTRIES_MIN = 16;
+    /** A cluster may have more shards than a client may have outstanding requests. */
+    private static final int FETCHES_MAX = 1_024;
+
     private static final long PLAN_PAUSE_MILLIS = 50;
 
     private final ClientCore core;
@@ -63,6 +66,9 @@ final class MergingScan implements ScanCursor {
 
     /** The number of the current plan. Replies for earlier plans are ignored. */
     private int plan;
+
+    /** Requests of the current plan that are in flight. */
+    private int fetches;
 
     private Deadline pageDeadline;
     private @Nullable RingKvException lastFailedPlan;
@@ -123,6 +129,7 @@ final class MergingScan implements ScanCursor {
             return;
         }
         planned = true;
+        fetches = 0;
         plan++;
         shards.clear();
         for (ShardRecord record : map.shards()) {
@@ -234,8 +241,9 @@ final class MergingScan implements ScanCursor {
         }
 
         void fetchIfLow() {
-            if (!fetching && !exhausted && merge.buffered(index) <= lastPageEntries / 2) {
+            if (fetches < FETCHES_MAX && !fetching && !exhausted && merge.buffered(index) <= lastPageEntries / 2) {
                 fetching = true;
+                fetches++;
                 fetch();
             }
         }
@@ -264,6 +272,7 @@ final class MergingScan implements ScanCursor {
             if (ofPlan != plan || ended) {
                 return;
             }
+            fetches--;
             // A shard whose range has changed returns only its new range; other shards own the rest.
             if (answeredBy.incarnation() != record.incarnation()
                     || !answeredBy.range().equals(record.range())) {

@@ -274,8 +274,8 @@ public final class ManagerProcess implements AutoCloseable {
                 () -> new GroupId(UUID.randomUUID()),
                 channels,
                 worker);
-        Listener peer = listen("peer", ports.peer());
-        Listener client = listen("client", ports.client());
+        Listener peer = listen("peer", ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES);
+        Listener client = listen("client", ports.client(), Limits.MAX_FRAME_BYTES);
         address = new ManagerRecord(
                 directory.identity().id(),
                 config.label().isEmpty() ? "m" : config.label(),
@@ -353,8 +353,8 @@ public final class ManagerProcess implements AutoCloseable {
         return new HostPort(config.advertiseHost(), port).toString();
     }
 
-    private Listener listen(String portName, int port) {
-        return closing.add(Listener.listen(portName, config.listenHost(), port, Limits.MAX_FRAME_BYTES, loops));
+    private Listener listen(String portName, int port, int messageBytesMax) {
+        return closing.add(Listener.listen(portName, config.listenHost(), port, messageBytesMax, loops));
     }
 
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */

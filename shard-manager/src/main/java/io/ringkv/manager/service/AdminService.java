@@ -6,6 +6,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.manager.control.ManagerControl;
 import io.ringkv.manager.membership.MemberControl;
+import io.ringkv.process.rpc.RelayTimeout;
 import io.ringkv.rpc.AdminGrpc;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
@@ -63,8 +64,15 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     @Override
     public void ask(Question request, StreamObserver<Answer> reply) {
+        long timeoutMillis = RelayTimeout.millis();
         Question passedOn = request.toBuilder().setLocal(true).build();
-        Unary.answer(orAskLeader(own(request), request.getLocal(), leader -> Unary.call(leader::ask, passedOn)), reply);
+        Unary.answer(
+                orAskLeader(
+                        own(request),
+                        request.getLocal(),
+                        leader -> Unary.call(
+                                leader.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)::ask, passedOn)),
+                reply);
     }
 
     private CompletionStage<Answer> own(Question request) {

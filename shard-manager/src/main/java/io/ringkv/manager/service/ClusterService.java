@@ -6,6 +6,7 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.manager.control.ManagerControl;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.process.rpc.ClusterServiceBase;
+import io.ringkv.process.rpc.RelayTimeout;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
@@ -22,8 +23,6 @@ import java.util.function.Supplier;
 
 /** The gRPC service for clients: serves the shard map, and the cluster status as the leader sees it. Thread-safe. */
 public final class ClusterService extends ClusterServiceBase {
-
-    private static final long STATUS_TIMEOUT_MILLIS = 2_000;
 
     private final ManagerControl control;
     private final MemberControl members;
@@ -53,15 +52,16 @@ public final class ClusterService extends ClusterServiceBase {
 
     @Override
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
+        long timeoutMillis = RelayTimeout.millis();
         return control.status()
                 .thenCompose(members::complete)
                 .thenCompose(control::withManagerReports)
                 .thenCompose(losses::complete)
-                .thenCompose(own -> own.getComplete() || request.getLocal() ? known(own) : ask(own));
+                .thenCompose(own -> own.getComplete() || request.getLocal() ? known(own) : ask(own, timeoutMillis));
     }
 
     /** What the leader says; what is known here if it does not answer. */
-    private CompletionStage<ClusterStatus> ask(ClusterStatus own) {
+    private CompletionStage<ClusterStatus> ask(ClusterStatus own, long timeoutMillis) {
         ManagerRecord leader = control.leader();
         if (leader == null) {
             return known(own);
@@ -72,7 +72,7 @@ public final class ClusterService extends ClusterServiceBase {
                 .build();
         return Unary.call(
                         ClusterGrpc.newStub(channels.to(HostPort.parse(leader.clientAddress())))
-                                .withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)::getStatus,
+                                .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)::getStatus,
                         passedOn)
                 .exceptionally(failure -> own)
                 .thenCompose(ClusterService::known);

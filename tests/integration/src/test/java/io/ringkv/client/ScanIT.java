@@ -13,6 +13,7 @@ import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.ScanResult;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
@@ -53,6 +54,27 @@ final class ScanIT {
 
         assertThat(page.join().entries()).hasSize(1);
         assertThat(read.join().entries()).hasSize(1);
+    }
+
+    @Test
+    void scansMoreShardsThanTheClientMayHaveRequests() {
+        try (FakeCluster large = FakeCluster.start(1, 1_200);
+                RingKvClient limited = RingKvClient.connect(ClientOptions.builder()
+                        .endpoints(large.endpoints())
+                        .openRequestsMax(1_100)
+                        .build())) {
+            limited.blocking()
+                    .put(
+                            Bytes.utf8("a"),
+                            Bytes.utf8("1"),
+                            WriteOptions.defaults().withTimeout(Duration.ofMinutes(1)));
+
+            ScanPage page = limited.scan(ScanRequest.all().withTimeout(Duration.ofMinutes(1)))
+                    .nextPage()
+                    .join();
+
+            assertThat(page.entries()).hasSize(1);
+        }
     }
 
     private void load(long seed, int count) {

@@ -56,8 +56,14 @@ public final class Limits {
      */
     public static final int MAX_RAFT_ENTRY_BYTES = 4 * MIB;
 
-    /** Largest message on any RingKV connection: the largest operation plus a full frame. */
+    /** Largest frame of requests or replies: the largest operation plus a full frame. */
     public static final int MAX_FRAME_BYTES = 4 * MIB;
+
+    /**
+     * Largest message that grows with the number of shards: a shard map, a heartbeat, the cluster status or the answer
+     * to a query. Enough for the most shards, replicas and servers that a cluster may have.
+     */
+    public static final int MAX_CLUSTER_MESSAGE_BYTES = 64 * MIB;
 
     /** Maximum number of requests in one frame. */
     public static final int MAX_FRAME_REQUESTS = 4096;

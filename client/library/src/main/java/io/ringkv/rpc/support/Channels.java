@@ -8,7 +8,7 @@ import io.ringkv.common.limit.Limits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Opens gRPC channels with the same limits that the listeners use. Channels are plaintext, and gRPC does not retry,
+ * Opens gRPC channels whose settings match those of the listeners. Channels are plaintext, and gRPC does not retry,
  * buffer or compress, because higher layers decide that.
  */
 public final class Channels {
@@ -53,7 +53,7 @@ public final class Channels {
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
                 .withOption(ChannelOption.TCP_NODELAY, true)
                 .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
-                .maxInboundMessageSize(Limits.MAX_FRAME_BYTES)
+                .maxInboundMessageSize(Limits.MAX_CLUSTER_MESSAGE_BYTES)
                 .keepAliveTime(KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .build();

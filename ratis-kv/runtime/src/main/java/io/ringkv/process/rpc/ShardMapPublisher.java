@@ -9,9 +9,11 @@ import io.ringkv.rpc.LeaderHint;
 import io.ringkv.rpc.ShardMapUpdate;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,6 +37,10 @@ public final class ShardMapPublisher {
     private final Object lock = new Object();
     private final Deque<ShardMap> history = new ArrayDeque<>();
     private final Map<ShardId, LeaderNews> leaders = new TreeMap<>();
+
+    /** The same hints by version, so that finding the new ones does not take a pass over all shards. */
+    private final NavigableMap<Long, LeaderNews> leadersByVersion = new TreeMap<>();
+
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile @Nullable ShardMap current;
     private volatile long leaderVersion;
@@ -71,6 +77,7 @@ public final class ShardMapPublisher {
                 history.removeFirst();
             }
             leaders.keySet().removeIf(shard -> map.shard(shard) == null);
+            leadersByVersion.values().removeIf(news -> map.shard(news.shard) == null);
         }
         listeners.forEach(Runnable::run);
         return true;
@@ -88,7 +95,12 @@ public final class ShardMapPublisher {
                 return false;
             }
             leaderVersion++;
-            leaders.put(shard, new LeaderNews(shard, leader, term, leaderVersion));
+            LeaderNews news = new LeaderNews(shard, leader, term, leaderVersion);
+            leaders.put(shard, news);
+            leadersByVersion.put(news.version, news);
+            if (known != null) {
+                leadersByVersion.remove(known.version);
+            }
         }
         listeners.forEach(Runnable::run);
         return true;
@@ -130,10 +142,9 @@ public final class ShardMapPublisher {
                     from = map;
                 }
             }
-            leaders.values().stream()
-                    .filter(leader -> leader.version > knownLeaderVersion)
-                    .forEach(news::add);
+            news.addAll(leadersByVersion.tailMap(knownLeaderVersion, false).values());
         }
+        news.sort(Comparator.comparing(LeaderNews::shard));
         if (to == null || to.ringEpoch() <= knownRingEpoch) {
             return new Changes(knownRingEpoch, null, null, news, version);
         }

@@ -4,6 +4,7 @@ import io.grpc.stub.StreamObserver;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.process.rpc.RelayTimeout;
 import io.ringkv.rpc.AdminGrpc;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
@@ -56,7 +57,13 @@ public final class AdminRelay extends AdminGrpc.AdminImplBase {
 
     @Override
     public void ask(Question request, StreamObserver<Answer> reply) {
-        Unary.answer(relay(request.getLocal(), manager -> Unary.call(manager::ask, request)), reply);
+        long timeoutMillis = RelayTimeout.millis();
+        Unary.answer(
+                relay(
+                        request.getLocal(),
+                        manager -> Unary.call(
+                                manager.withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)::ask, request)),
+                reply);
     }
 
     /** If one manager may have made the change, a rejection by another does not make the outcome definite. */

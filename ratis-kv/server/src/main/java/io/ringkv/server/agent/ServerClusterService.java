@@ -6,6 +6,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.process.rpc.ClusterServiceBase;
+import io.ringkv.process.rpc.RelayTimeout;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
@@ -30,8 +31,6 @@ import java.util.function.Supplier;
  * by a manager. If no manager answers, the status is derived from the map and marked as incomplete. Thread-safe.
  */
 public final class ServerClusterService extends ClusterServiceBase {
-
-    private static final long STATUS_TIMEOUT_MILLIS = 2_000;
 
     private final ShardMapPublisher maps;
     private final ManagerAgent agent;
@@ -58,21 +57,23 @@ public final class ServerClusterService extends ClusterServiceBase {
 
     @Override
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
+        long timeoutMillis = RelayTimeout.millis();
         CompletionStage<List<HostPort>> managers =
                 request.getLocal() ? CompletableFuture.completedFuture(List.of()) : agent.managers();
-        return managers.thenCompose(addresses -> ask(addresses.iterator()));
+        return managers.thenCompose(addresses -> ask(addresses.iterator(), timeoutMillis));
     }
 
     /** Asks one manager after the other; each of them passes the question on to the leader. */
-    private CompletionStage<ClusterStatus> ask(Iterator<HostPort> managers) {
+    private CompletionStage<ClusterStatus> ask(Iterator<HostPort> managers, long timeoutMillis) {
         if (!managers.hasNext()) {
             return ownView();
         }
         ClusterGrpc.ClusterStub stub = ClusterGrpc.newStub(channels.to(managers.next()))
-                .withDeadlineAfter(STATUS_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
         return Unary.call(stub::getStatus, GetStatusRequest.getDefaultInstance())
-                .handle((status, failure) ->
-                        failure == null ? CompletableFuture.<ClusterStatus>completedStage(status) : ask(managers))
+                .handle((status, failure) -> failure == null
+                        ? CompletableFuture.<ClusterStatus>completedStage(status)
+                        : ask(managers, timeoutMillis))
                 .thenCompose(next -> next);
     }
 
