@@ -94,7 +94,7 @@ public final class CommittedLogGuard {
         if (message instanceof AppendEntriesRequestProto request && request.getLeaderTerm() >= member.term()) {
             Leadership sender =
                     leadership(request.getServerRequest().getRequestorId(), request.getLeaderTerm(), log, committed);
-            return replacesEntries(request, log, committed) || forgotCommit(request, sender);
+            return replacesEntries(request, sender, log, committed) || forgotCommit(request, sender);
         }
         if (message instanceof InstallSnapshotRequestProto request && request.getLeaderTerm() >= member.term()) {
             Leadership sender =
@@ -114,7 +114,8 @@ public final class CommittedLogGuard {
         return known;
     }
 
-    private boolean replacesEntries(AppendEntriesRequestProto request, CommittedLog log, long committed) {
+    private boolean replacesEntries(
+            AppendEntriesRequestProto request, Leadership sender, CommittedLog log, long committed) {
         if (request.getEntriesCount() == 0 || request.getEntries(0).getIndex() > committed) {
             return false;
         }
@@ -124,8 +125,9 @@ public final class CommittedLogGuard {
             if ((own != null && !isSame(own, sent))
                     || (last != null && excludes(last, sent.getTerm(), sent.getIndex()))) {
                 return found(
+                        sender,
                         committed,
-                        "the leader of term " + request.getLeaderTerm() + " has a different entry " + sent.getIndex());
+                        "the leader of term " + sender.term + " has a different entry " + sent.getIndex());
             }
         }
         return false;
@@ -171,7 +173,7 @@ public final class CommittedLogGuard {
         TermIndexProto end = request.getSnapshotChunk().getTermIndex();
         String evidence = "the leader of term " + sender.term + " sends a snapshot of a different log";
         if (request.hasSnapshotChunk() && excludes(last, end.getTerm(), end.getIndex())) {
-            return found(last.index(), evidence);
+            return found(sender, last.index(), evidence);
         }
         // A leader begins its term with a configuration entry, so its latest one is of its own term (Ratis:
         // LeaderStateImpl#start). A leader of the first release may mix term and configuration while it steps down.
@@ -190,13 +192,14 @@ public final class CommittedLogGuard {
             sender.firstDoubtNanos = now;
         }
         if (sender.doubts >= DOUBTS_MIN && now - sender.firstDoubtNanos >= DOUBT_NANOS_MIN) {
-            return found(committed, evidence);
+            return found(sender, committed, evidence);
         }
         return true;
     }
 
-    private synchronized boolean found(long committed, String evidence) {
-        if (conflict == null) {
+    private synchronized boolean found(Leadership sender, long committed, String evidence) {
+        // If the sender was deposed during the check, the evidence may be a snapshot of its successor's log.
+        if (conflict == null && member.term() <= sender.term) {
             conflict = new Conflict(committed, evidence);
         }
         return true;

@@ -30,6 +30,8 @@ class CommittedLogGuardTest {
 
     private final List<CommittedLogGuard.Conflict> conflicts = new ArrayList<>();
     private long nanos;
+    private long term = TERM;
+    private Runnable duringCheck = () -> {};
     private long snapshotIndex = -1;
     private final CommittedLogGuard guard = new CommittedLogGuard(new Member(), () -> COMMITTED, () -> nanos);
 
@@ -98,6 +100,16 @@ class CommittedLogGuardTest {
     }
 
     @Test
+    void blamesNoLeaderThatWasDeposedDuringTheCheck() {
+        duringCheck = () -> term = TERM + 1;
+
+        assertThat(guard.refusalOf(append(TERM, COMMITTED, entry(TERM, 20, "own"))))
+                .isNotNull();
+
+        assertAdmitted(append(TERM + 1, COMMITTED));
+    }
+
+    @Test
     void refusesEverythingOnceACommittedEntryIsContradicted() {
         assertConflict(append(4, 5, entry(4, 20, "new")));
 
@@ -157,7 +169,8 @@ class CommittedLogGuardTest {
 
         @Override
         public LogPosition position(long index) {
-            return new LogPosition(TERM, index);
+            duringCheck.run();
+            return new LogPosition(term, index);
         }
 
         @Override
@@ -177,7 +190,7 @@ class CommittedLogGuardTest {
 
         @Override
         public long term() {
-            return TERM;
+            return term;
         }
 
         @Override
