@@ -36,6 +36,9 @@ public final class ServerLinks implements Transport {
     private static final long PAUSE_FIRST_MILLIS = 100;
     private static final long PAUSE_LONGEST_MILLIS = 1_000;
     private static final int DOUBLINGS_MAX = 4;
+
+    /** A server is unreachable once this many connections in a row have ended or failed. */
+    private static final int UNREACHABLE_FAILURES = 3;
     /** How often the welcome timeout doubles while no server has welcomed this client: all of them may be far away. */
     private static final int WELCOME_DOUBLINGS_MAX = 3;
     /** The welcome timeout as a multiple of the fastest welcome so far: other servers may be further away. */
@@ -98,6 +101,12 @@ public final class ServerLinks implements Transport {
     public boolean isUsable(ServerId server) {
         Link link = links.get(server);
         return link != null && !link.unresponsive && (link.connection != null || link.isPauseOver());
+    }
+
+    @Override
+    public boolean isUnreachable(ServerId server) {
+        Link link = links.get(server);
+        return link == null || link.unresponsive || (!isUsable(server) && link.failures >= UNREACHABLE_FAILURES);
     }
 
     @Override

@@ -10,6 +10,14 @@ public interface Transport {
     /** Whether the server is known and not currently considered unreachable. */
     boolean isUsable(ServerId server);
 
+    /**
+     * Whether the server is taken to be down. That needs more evidence than being unusable: one broken connection makes
+     * a healthy server unusable until the backoff has passed.
+     */
+    default boolean isUnreachable(ServerId server) {
+        return !isUsable(server);
+    }
+
     /** Why the server rejected this client on the last connection; null if it did not, or could not be reached. */
     default @Nullable RingKvException rejection(ServerId server) {
         return null;

@@ -79,7 +79,7 @@ final class ReplicaChoice {
 
     private boolean mayLead(ServerId voter, PendingOperation operation) {
         boolean isOut = operation.leaderless.contains(voter) || operation.withoutReplica.contains(voter);
-        return !isOut && transport.isUsable(voter);
+        return !isOut && !transport.isUnreachable(voter);
     }
 
     /**

@@ -77,6 +77,21 @@ final class LostReplicasTest {
         assertThat(read.code).isEqualTo(ErrorCode.OK);
     }
 
+    @Test
+    void waitsForAVoterWhoseConnectionHasJustBroken() {
+        servers.reconnecting.add(new ServerId(1));
+        servers.answer(2, ErrorCode.UNKNOWN_SHARD);
+        servers.answer(3, ErrorCode.QUORUM_LOST);
+
+        Outcome read = begin(null);
+        servers.pass(Duration.ofMillis(100));
+        assertThat(read.code).isNull();
+        servers.reconnecting.clear();
+        servers.pass(Duration.ofSeconds(3));
+
+        assertThat(read.code).isEqualTo(ErrorCode.OK);
+    }
+
     /** The servers that the shard has left report no leader either. */
     @Test
     void followsAShardThatHasMoved() {

@@ -31,7 +31,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -44,6 +46,9 @@ final class ScriptedServers implements Transport {
 
     /** What each server answers; success if it is not named. */
     final Map<ServerId, Reply> answers = new TreeMap<>();
+
+    /** Servers that are up, but whose connection has just broken. */
+    final Set<ServerId> reconnecting = new TreeSet<>();
 
     /** All that arrived. */
     final List<Request> requests = new ArrayList<>();
@@ -98,7 +103,12 @@ final class ScriptedServers implements Transport {
 
     @Override
     public boolean isUsable(ServerId server) {
-        return true;
+        return !reconnecting.contains(server);
+    }
+
+    @Override
+    public boolean isUnreachable(ServerId server) {
+        return false;
     }
 
     @Override
