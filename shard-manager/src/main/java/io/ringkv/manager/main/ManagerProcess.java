@@ -131,13 +131,7 @@ public final class ManagerProcess implements AutoCloseable {
                     former.client(), "Manager " + known.label(), known.id().value(), loops);
         }
         this.raft = ManagerRaft.start(directory.identity().id(), ratis(ports.raft()), clock, new Events());
-        closing.add(() -> {
-            // If the log cannot be closed cleanly, the marker stays.
-            raft.close();
-            if (stopsCleanly) {
-                marker.end();
-            }
-        });
+        closing.add(() -> closeLog(marker));
         this.controlThread = Threads.timer("manager-control");
         closing.add(() -> Threads.end(controlThread));
         this.control = new ManagerControl(
@@ -221,6 +215,14 @@ public final class ManagerProcess implements AutoCloseable {
     private static ManagerId newManagerId(SecureRandom random) {
         long value = random.nextLong();
         return value == 0 ? newManagerId(random) : new ManagerId(value);
+    }
+
+    /** If the log cannot be closed cleanly, the marker stays. */
+    private void closeLog(RunMarker marker) throws IOException {
+        raft.close();
+        if (stopsCleanly) {
+            marker.end();
+        }
     }
 
     /**

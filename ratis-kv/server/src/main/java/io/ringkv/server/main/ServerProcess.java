@@ -108,6 +108,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private final ServerConfig config;
     private final ServerParts parts;
+    private final SecureRandom random = new SecureRandom();
     private final NanoClock clock = NanoClock.system();
     private final InstantSource wallClock = InstantSource.system();
     private final long startedNanos = clock.nanos();
@@ -128,7 +129,6 @@ public final class ServerProcess implements AutoCloseable {
         this.config = config;
         this.parts = parts;
         this.closing = closing;
-        SecureRandom random = new SecureRandom();
         this.directory = closing.add(DataDirectory.open(
                 config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
         ServerIdentity identity = directory.identity();
@@ -146,10 +146,10 @@ public final class ServerProcess implements AutoCloseable {
         EventLoop loop = loops.next();
         // Separate from the clients, so that their load does not delay heartbeats.
         EventLoops peerLoops = closing.add(EventLoops.start(1, "server-peers"));
-        Listener peerListener = closing.add(
-                Listener.listen("peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops));
         Listener clientListener = closing.add(
                 Listener.listen("client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops));
+        Listener peerListener = closing.add(
+                Listener.listen("peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops));
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
         this.writeBuffers = new WriteBufferBudget(config.memory().writeBufferBytes());
         this.host = startReplicas(identity, ports.raft());
@@ -166,11 +166,7 @@ public final class ServerProcess implements AutoCloseable {
         ReadBarrier barrier = Barriers.onAllLoops(first, loop, loops, peerAddresses, closing);
         PeerContactTimes contacts =
                 Probing.begin(config.probes(), identity.id(), () -> cluster, maps, peers, loop, clock);
-        peerListener.serve(
-                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps))
-                        .bindService(),
-                new TermConfirmationService(() -> cluster, identity.id(), host::replica, contacts::asked).bindService(),
-                host.node().replicationService(peerLoops.group()));
+        servePeers(peerListener, peerLoops, contacts);
         startStreams(loops, peerLoops.next(), peerAddresses);
 
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
@@ -278,6 +274,14 @@ public final class ServerProcess implements AutoCloseable {
                 clock,
                 Compactor.CHECK_MILLIS);
         return new MaintenanceService(id(), closing.add(compactor));
+    }
+
+    private void servePeers(Listener listener, EventLoops peerLoops, PeerContactTimes contacts) {
+        listener.serve(
+                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps))
+                        .bindService(),
+                new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked).bindService(),
+                host.node().replicationService(peerLoops.group()));
     }
 
     private void startStreams(EventLoops connections, EventLoop loop, PeerAddresses peerAddresses) {

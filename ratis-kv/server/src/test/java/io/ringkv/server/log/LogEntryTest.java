@@ -48,7 +48,7 @@ class LogEntryTest {
         assertReason(Reason.NOT_AN_ENTRY, e -> e[0] = 0);
         assertReason(Reason.UNKNOWN_FORMAT, e -> e[FORMAT_AT + 1] = 2);
         assertReason(Reason.UNKNOWN_FLAGS, e -> e[FLAGS_AT] = 1);
-        assertReason(Reason.UNKNOWN_LEVEL, e -> e[LEVEL_AT + 3] = 2);
+        assertReason(Reason.UNKNOWN_LEVEL, e -> e[LEVEL_AT + 3] = (byte) (LogFormat.HIGHEST_LEVEL + 1));
         assertReason(Reason.UNKNOWN_LEVEL, e -> e[LEVEL_AT + 3] = 0);
         assertReason(Reason.UNKNOWN_FLAGS, e -> e[OPERATION_FLAGS_AT] = 1);
         assertReason(Reason.INCONSISTENT, e -> e[HEADER_LENGTH_AT + 1] = 63);
