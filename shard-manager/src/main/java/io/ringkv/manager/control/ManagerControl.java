@@ -240,17 +240,6 @@ public final class ManagerControl {
         return controller != null && controller.isActing();
     }
 
-    /** The client addresses of the servers that send this leader no heartbeats. Control thread only. */
-    public List<String> silentServers() {
-        ClusterController leading = controller;
-        return log.state().servers().values().stream()
-                .filter(RegisteredServer::isPresent)
-                .filter(server -> leading != null
-                        && !leading.detector().isHeard(server.record().id()))
-                .map(server -> server.record().clientAddress())
-                .toList();
-    }
-
     /**
      * Proposes a member's new addresses. That raises the ring epoch, which could hide that this manager's log is out of
      * date, so nothing happens before servers could have shown that. Control thread only.
@@ -263,8 +252,11 @@ public final class ManagerControl {
         }
     }
 
-    /** The servers that may follow another manager group; none unless this manager leads. Control thread only. */
-    public List<ServerRecord> serversNotFollowing() {
+    /**
+     * The client addresses of the servers that may have lost the managers, or follow another group; none unless this
+     * manager leads. Control thread only.
+     */
+    public List<String> serversNotFollowing() {
         ClusterController leading = controller;
         if (leading == null) {
             return List.of();
@@ -273,6 +265,7 @@ public final class ManagerControl {
                 .filter(RegisteredServer::isPresent)
                 .map(RegisteredServer::record)
                 .filter(server -> !leading.isActing() || !leading.detector().isHeard(server.id()))
+                .map(ServerRecord::clientAddress)
                 .toList();
     }
 

@@ -27,7 +27,6 @@ import io.ringkv.manager.membership.ManagerHeartbeatSender;
 import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.manager.raft.ManagerRaft;
-import io.ringkv.manager.recovery.GenerationCheck;
 import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
 import io.ringkv.manager.service.CoordinationService;
@@ -163,9 +162,6 @@ public final class ManagerProcess implements AutoCloseable {
         control.start();
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
         Threads.repeat(controlThread, raft::tend, TEND_MILLIS);
-        GenerationCheck generations =
-                new GenerationCheck(raft, control::serversNotFollowing, loops, controlThread, membership::supersede);
-        Threads.repeat(controlThread, generations::tick, GenerationCheck.TICK_MILLIS);
         membership.resume();
         closing.add(RunFile.write(directory.path(), "manager", self().id().toString(), ProcessAddresses.of(self())));
     }
@@ -305,12 +301,12 @@ public final class ManagerProcess implements AutoCloseable {
                 cluster.bindService(),
                 new ManagerService(bootstrap).bindService(),
                 new LossService(losses, diskThread).bindService(),
-                discover(addresses, worker).bindService(),
+                discover(membership, addresses, worker).bindService(),
                 new AdminService(control, members, answers, channels).bindService());
         attend(membership, addresses, worker, client.port());
     }
 
-    private ManagerDiscovery discover(KnownAddresses addresses, ExecutorService worker) {
+    private ManagerDiscovery discover(Membership membership, KnownAddresses addresses, ExecutorService worker) {
         AddressController controller = new AddressController(
                 new AddressController.Parts(
                         directory,
@@ -322,7 +318,8 @@ public final class ManagerProcess implements AutoCloseable {
                         book,
                         addresses,
                         worker,
-                        failure::complete),
+                        failure::complete,
+                        membership::supersede),
                 hasMoved);
         ManagerDiscovery discovery =
                 closing.add(new ManagerDiscovery(controller, book, config.join(), loops, controlThread));

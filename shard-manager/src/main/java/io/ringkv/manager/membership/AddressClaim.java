@@ -5,14 +5,27 @@ import static io.ringkv.process.address.ManagerAddressBook.isSamePlace;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.state.Generations;
 import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.address.ManagerDiscovery.Answer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Decides from the answers of one discovery round whether a manager may keep its addresses. Pure. */
+/** Decides from the answers of one discovery round whether a manager may keep its addresses and its membership. Pure. */
 final class AddressClaim {
     private AddressClaim() {}
+
+    /**
+     * An answer that shows that a recovery has replaced a member's group; null if there is none.
+     *
+     * @param preparedBy number of the change that added the member; unlike its state, it is known without a leader
+     */
+    static @Nullable Answer ofLaterGroup(long preparedBy, List<Answer> answers) {
+        return answers.stream()
+                .filter(answer -> Generations.of(answer.ringEpoch()) > Generations.of(preparedBy))
+                .findFirst()
+                .orElse(null);
+    }
 
     /** Whether another manager reaches this one at its addresses, and so has found its former ones vacant. */
     static boolean isConfirmed(ManagerRecord manager, List<Answer> answers) {

@@ -13,6 +13,7 @@ import io.ringkv.manager.identity.KnownAddresses;
 import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Generations;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.address.ManagerAddressBook;
@@ -41,10 +42,12 @@ import org.slf4j.LoggerFactory;
  *   <li>A manager that has moved sends no Raft request until another one has confirmed its addresses, because it may be a
  *       copy of a running manager.
  *   <li>A member without a leader looks for the others.
- *   <li>The leader logs new addresses, and tells them to the servers that it does not hear from.
+ *   <li>The leader logs new addresses, and makes itself known to the servers that do not follow it.
+ *   <li>A member that finds a shard map of a later {@linkplain Generations generation} gives up its membership, so a group
+ *       that a recovery has replaced dissolves when it returns.
  * </ul>
  *
- * <p>Confined to the control thread, except for {@link #cluster} and {@link #manager}.
+ * <p>Confined to the control thread, except for {@link #cluster}, {@link #manager} and {@link #ringEpoch}.
  */
 public final class AddressController implements ManagerDiscovery.Owner {
     /** How often {@link #tick} is to be called. */
@@ -64,6 +67,7 @@ public final class AddressController implements ManagerDiscovery.Owner {
      * @param self this manager at its present addresses
      * @param worker waits for the disk
      * @param refused receives the reason if this manager must stop
+     * @param supersede gives up the membership; may be called more than once
      */
     public record Parts(
             DataDirectory<ManagerIdentity> directory,
@@ -75,11 +79,11 @@ public final class AddressController implements ManagerDiscovery.Owner {
             ManagerAddressBook book,
             KnownAddresses known,
             Executor worker,
-            Consumer<RingKvException> refused) {}
+            Consumer<RingKvException> refused,
+            Runnable supersede) {}
 
     private final Parts parts;
     private final ManagerAddressBook book;
-    private final boolean hasMoved;
 
     /** As stored by the last run. A log that is only partly replayed may overwrite the file with older addresses. */
     private final List<String> stored;
@@ -92,7 +96,6 @@ public final class AddressController implements ManagerDiscovery.Owner {
     public AddressController(Parts parts, boolean hasMoved) {
         this.parts = parts;
         this.book = parts.book();
-        this.hasMoved = hasMoved;
         this.stored = parts.known().all();
         this.isAccepted = !hasMoved;
         if (hasMoved) {
@@ -110,6 +113,11 @@ public final class AddressController implements ManagerDiscovery.Owner {
         return parts.self().get();
     }
 
+    @Override
+    public long ringEpoch() {
+        return parts.maps().current().map(ShardMap::ringEpoch).orElse(0L);
+    }
+
     /** Advances time. */
     public void tick(ManagerDiscovery discovery) {
         ClusterState state = parts.log().state();
@@ -123,7 +131,7 @@ public final class AddressController implements ManagerDiscovery.Owner {
 
         boolean isLost = parts.directory().identity().isMember()
                 && parts.log().leadership().leader() == null;
-        List<String> silent = leads && isAnyMoved(state) ? parts.control().silentServers() : List.of();
+        List<String> silent = parts.control().serversNotFollowing();
         boolean hasUnlogged = leads && !unloggedMoves(state).isEmpty();
         searchingTicks = !isAccepted || isLost || hasUnlogged || !silent.isEmpty() ? searchingTicks + 1 : 0;
         if (searchingTicks > 0 && (!isAccepted || hasUnlogged || searchingTicks % TICKS_PER_SEARCH == 0)) {
@@ -152,16 +160,6 @@ public final class AddressController implements ManagerDiscovery.Owner {
                 .orElse(bootstrapRecord == null ? List.of() : bootstrapRecord.managers());
     }
 
-    /** Whether a server may know the managers only under addresses that they no longer have. */
-    private boolean isAnyMoved(ClusterState state) {
-        return hasMoved
-                || (state.exists()
-                        && !state.managers().members().stream()
-                                .map(book::current)
-                                .toList()
-                                .equals(state.requireBootstrapRecord().managers()));
-    }
-
     /** The current records of the members whose logged addresses are out of date and can be changed. */
     private List<ManagerRecord> unloggedMoves(ClusterState state) {
         ManagerRecord self = manager();
@@ -188,6 +186,13 @@ public final class AddressController implements ManagerDiscovery.Owner {
 
     @Override
     public void roundEnded(List<Answer> answers, boolean hasFoundAny) {
+        ManagerIdentity identity = parts.directory().identity();
+        Answer later = identity.isMember() ? AddressClaim.ofLaterGroup(identity.preparedBy(), answers) : null;
+        if (later != null) {
+            LOG.warn("event=manager-group-superseded by={} ringEpoch={}", later.address(), later.ringEpoch());
+            parts.supersede().run();
+            return;
+        }
         ManagerRecord self = manager();
         RingKvException refusal = AddressClaim.refusal(self, isAccepted, book.all(), answers);
         if (refusal != null) {

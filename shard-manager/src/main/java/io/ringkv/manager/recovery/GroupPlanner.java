@@ -1,5 +1,6 @@
 package io.ringkv.manager.recovery;
 
+import io.ringkv.manager.state.Generations;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;

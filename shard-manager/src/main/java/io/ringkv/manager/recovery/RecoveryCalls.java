@@ -7,8 +7,6 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.rpc.AnnounceReply;
-import io.ringkv.rpc.AnnounceRequest;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetShardMapRequest;
@@ -54,10 +52,6 @@ record RecoveryCalls(EventLoops loops, Duration timeout) {
                 .setFenceTerm(fenceTerm)
                 .build();
         return call(peer, channel -> Unary.call(recovery(channel)::readLedger, request));
-    }
-
-    CompletableFuture<AnnounceReply> announce(String peer, AnnounceRequest request) {
-        return call(peer, channel -> Unary.call(recovery(channel)::announce, request));
     }
 
     private ClusterGrpc.ClusterStub cluster(Channel channel) {

@@ -6,7 +6,7 @@
  * <ol>
  *   <li>The servers are fenced before their ledgers are read for the new state, and before that state can be used.
  *   <li>The new manager term, ring epoch, replica epochs and operation numbers are above all that the old group has used,
- *       including those that no surviving process knows ({@link io.ringkv.manager.recovery.Generations}).
+ *       including those that no surviving process knows ({@link io.ringkv.manager.state.Generations}).
  *   <li>Shards and voters come from the servers, never from a survivor's log while a server knows them. A change of voters
  *       that was in progress is settled by a fence in the shard's own log.
  *   <li>No shard gets a new Raft group, and no voter that may have had a replica is told to create an empty one.

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.state.Generations;
 import io.ringkv.process.address.ManagerDiscovery.Answer;
 import io.ringkv.rpc.support.HostPort;
 import java.util.List;
@@ -17,7 +18,7 @@ class AddressClaimTest {
 
     @Test
     void onlyAnotherManagerConfirmsAnAddress() {
-        Answer server = new Answer(new HostPort("server", 1), null, List.of(SELF), false);
+        Answer server = new Answer(new HostPort("server", 1), null, List.of(SELF), 0, false);
 
         assertThat(AddressClaim.isConfirmed(SELF, List.of(from(SELF, SELF), server, from(OTHER, TWIN))))
                 .isFalse();
@@ -38,16 +39,27 @@ class AddressClaimTest {
 
     @Test
     void aManagerOfAnOlderReleasePreventsAMoveButAServerDoesNot() {
-        List<Answer> manager = List.of(new Answer(new HostPort("other", 1), null, List.of(), true));
-        List<Answer> server = List.of(new Answer(new HostPort("server", 1), null, List.of(), true));
+        List<Answer> manager = List.of(new Answer(new HostPort("other", 1), null, List.of(), 0, true));
+        List<Answer> server = List.of(new Answer(new HostPort("server", 1), null, List.of(), 0, true));
 
         assertThat(AddressClaim.refusal(SELF, false, MANAGERS, manager)).hasMessageContaining("older release");
         assertThat(AddressClaim.refusal(SELF, true, MANAGERS, manager)).isNull();
         assertThat(AddressClaim.refusal(SELF, false, MANAGERS, server)).isNull();
     }
 
+    @Test
+    void onlyAMapOfALaterRecoveryEndsAMembership() {
+        long floor = Generations.floorAbove(0);
+        Answer before = new Answer(new HostPort("before", 1), null, List.of(), floor - 1, false);
+        Answer after = new Answer(new HostPort("after", 1), null, List.of(), floor + 7, false);
+
+        assertThat(AddressClaim.ofLaterGroup(0, List.of(before))).isNull();
+        assertThat(AddressClaim.ofLaterGroup(3, List.of(before, after))).isEqualTo(after);
+        assertThat(AddressClaim.ofLaterGroup(floor, List.of(before, after))).isNull();
+    }
+
     private static Answer from(ManagerRecord manager, ManagerRecord known) {
-        return new Answer(HostPort.parse(manager.clientAddress()), manager, List.of(known), false);
+        return new Answer(HostPort.parse(manager.clientAddress()), manager, List.of(known), 0, false);
     }
 
     private static ManagerRecord manager(int id, String host) {

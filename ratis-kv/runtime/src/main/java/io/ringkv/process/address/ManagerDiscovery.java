@@ -38,6 +38,9 @@ import org.slf4j.LoggerFactory;
  * {@link ManagerAddressBook}; what others say is a hint, and is asked in the next round. A process that searches sends its
  * own hints along, so it is enough that one side knows the address of the other.
  *
+ * <p>Both sides name their ring epoch. So a server finds a group that a recovery has created, and a member of the replaced
+ * group finds that it is obsolete.
+ *
  * <p>Threading: {@link #search} and {@link #followHints} belong to the owner's thread; the service runs on any.
  */
 public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase implements AutoCloseable {
@@ -55,6 +58,9 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
         @Nullable
         ManagerRecord manager();
 
+        /** Of its shard map; 0 while it has none. Any thread. */
+        long ringEpoch();
+
         /** Called on the owner's thread once the address book has the results of a round. */
         void roundEnded(List<Answer> answers, boolean hasMoved);
     }
@@ -64,10 +70,15 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
      *
      * @param manager the manager that runs there; null if there is none
      * @param known the managers as the process there knows them
+     * @param ringEpoch of the shard map there; 0 if there is none, or no answer
      * @param isOlderRelease the process there does not have this service
      */
     public record Answer(
-            HostPort address, @Nullable ManagerRecord manager, List<ManagerRecord> known, boolean isOlderRelease) {}
+            HostPort address,
+            @Nullable ManagerRecord manager,
+            List<ManagerRecord> known,
+            long ringEpoch,
+            boolean isOlderRelease) {}
 
     private final Owner owner;
     private final ManagerAddressBook book;
@@ -117,7 +128,7 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
         book.all().forEach(manager -> request.addHints(manager.clientAddress()));
         ManagerRecord self = owner.manager();
         if (self != null) {
-            request.setManager(ShardMapMessages.toMessage(self));
+            request.setManager(ShardMapMessages.toMessage(self)).setRingEpoch(owner.ringEpoch());
         }
         ask(others, request);
     }
@@ -169,11 +180,13 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
                         reply.getKnownList().stream()
                                 .map(ShardMapMessages::fromMessage)
                                 .toList(),
+                        reply.getRingEpoch(),
                         false))
                 .exceptionally(failure -> new Answer(
                         address,
                         null,
                         List.of(),
+                        0,
                         FailureStatus.toException(failure).code() == ErrorCode.OPERATION_UNSUPPORTED))
                 .whenComplete((answer, never) -> {
                     channels.remove(channel);
@@ -219,6 +232,7 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
         List<ManagerRecord> known = book.all();
         ManagerRecord self = owner.manager();
         FindManagersReply.Builder reply = FindManagersReply.newBuilder()
+                .setRingEpoch(owner.ringEpoch())
                 .addAllKnown(known.stream().map(ShardMapMessages::toMessage).toList());
         List<String> news = new ArrayList<>(request.getHintsList());
         news.removeAll(known.stream().map(ManagerRecord::clientAddress).toList());
@@ -227,7 +241,8 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
             news.removeIf(self.clientAddress()::equals);
         }
         // The caller may have taken over an address that is known as that of another manager.
-        if (request.hasManager() && known.stream().noneMatch(manager -> isCaller(manager, request))) {
+        boolean isKnown = known.stream().anyMatch(manager -> isCaller(manager, request));
+        if (request.hasManager() && (!isKnown || request.getRingEpoch() > reply.getRingEpoch())) {
             news.add(0, request.getManager().getClientAddress());
         }
         synchronized (hints) {

@@ -65,6 +65,23 @@ class ManagerDiscoveryTest {
     }
 
     @Test
+    void aKnownManagerWithANewerMapIsAskedInReturn() throws InterruptedException {
+        Manager ahead = new Manager(1, CLUSTER);
+        Manager behind = new Manager(2, CLUSTER);
+        behind.book.setRegistered(List.of(ahead.record));
+        ahead.ringEpoch = 7;
+
+        ahead.discovery.search(List.of(behind.address()));
+        endRound();
+        behind.discovery.followHints();
+        endRound();
+
+        assertThat(behind.lastAnswers)
+                .extracting(ManagerDiscovery.Answer::ringEpoch)
+                .containsExactly(7L);
+    }
+
+    @Test
     void ignoresAManagerOfAnotherCluster() throws InterruptedException {
         Manager own = new Manager(1, CLUSTER);
 
@@ -88,6 +105,8 @@ class ManagerDiscoveryTest {
         private final ClusterId cluster;
         private final ManagerRecord record;
         private final ManagerDiscovery discovery;
+        private volatile long ringEpoch;
+        private List<ManagerDiscovery.Answer> lastAnswers = List.of();
 
         Manager(int id, ClusterId cluster) {
             Listener listener = Listener.listen("client", "127.0.0.1", 0, 1 << 20, loops);
@@ -113,8 +132,13 @@ class ManagerDiscoveryTest {
         }
 
         @Override
+        public long ringEpoch() {
+            return ringEpoch;
+        }
+
+        @Override
         public void roundEnded(List<ManagerDiscovery.Answer> answers, boolean hasMoved) {
-            assertThat(answers).isNotEmpty();
+            lastAnswers = answers;
         }
     }
 }

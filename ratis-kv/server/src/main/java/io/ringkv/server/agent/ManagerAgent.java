@@ -190,7 +190,7 @@ public final class ManagerAgent implements AutoCloseable {
         discovery.close();
     }
 
-    /** Turns to the managers at their new addresses. */
+    /** Turns to the managers at their new addresses, and to a newer shard map. */
     private final class Discovered implements ManagerDiscovery.Owner {
         @Override
         public @Nullable ClusterId cluster() {
@@ -203,12 +203,23 @@ public final class ManagerAgent implements AutoCloseable {
         }
 
         @Override
+        public long ringEpoch() {
+            return maps.current().map(ShardMap::ringEpoch).orElse(0L);
+        }
+
+        @Override
         public void roundEnded(List<ManagerDiscovery.Answer> answers, boolean hasMoved) {
             if (hasMoved) {
                 maps.current().ifPresent(locator::learn);
                 watch.resubscribe();
                 heartbeats.managersMoved();
             }
+            // Only the shard map makes a manager one to report to, so a group that was replaced is never followed
+            // again.
+            watch.switchTo(answers.stream()
+                    .filter(answer -> answer.ringEpoch() > ringEpoch())
+                    .map(ManagerDiscovery.Answer::address)
+                    .toList());
         }
     }
 }

@@ -10,8 +10,6 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.process.Threads;
 import io.ringkv.process.rpc.ShardMapPublisher;
-import io.ringkv.rpc.AnnounceReply;
-import io.ringkv.rpc.AnnounceRequest;
 import io.ringkv.rpc.LedgerReplica;
 import io.ringkv.rpc.ManagerRecoveryGrpc;
 import io.ringkv.rpc.ProcessIdentity;
@@ -34,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets {@code ringkv manager recover} read this server's ledger and fence the old managers, and lets the recovered group
- * make itself known. Thread-safe; requests run one at a time on a thread of their own, because they wait for the disk.
+ * Lets {@code ringkv manager recover} read this server's ledger and fence the old managers.
+ * Thread-safe; requests run one at a time on a thread of their own, because they wait for the disk.
  */
 public final class ManagerRecoveryService extends ManagerRecoveryGrpc.ManagerRecoveryImplBase implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ManagerRecoveryService.class);
@@ -84,20 +82,6 @@ public final class ManagerRecoveryService extends ManagerRecoveryGrpc.ManagerRec
                 .setRangeEpoch(entry.rangeEpoch())
                 .setLevel(entry.level())
                 .build();
-    }
-
-    @Override
-    public void announce(AnnounceRequest request, StreamObserver<AnnounceReply> reply) {
-        answer(request.getClusterId(), reply, () -> {
-            if (request.hasShardMap()) {
-                checkCluster(request.getShardMap().getClusterId());
-                ShardMap map = ShardMapMessages.fromMessage(request.getShardMap());
-                if (fence(request.getManagerTerm()) <= request.getManagerTerm()) {
-                    maps.publish(map);
-                }
-            }
-            return AnnounceReply.newBuilder().setRingEpoch(ringEpoch()).build();
-        });
     }
 
     /** Returns the highest term that was accepted before. */

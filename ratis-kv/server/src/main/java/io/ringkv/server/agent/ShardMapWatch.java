@@ -100,9 +100,23 @@ final class ShardMapWatch {
         List<HostPort> from = sources.get();
         ClusterId wanted = cluster.get();
         if (wanted != null && now - notBeforeNanos >= 0 && !from.isEmpty()) {
-            Subscription opened = new Subscription(from.get(turn % from.size()), now);
-            subscription = opened;
-            opened.open(wanted);
+            subscribe(from.get(turn % from.size()), wanted);
+        }
+    }
+
+    private void subscribe(HostPort source, ClusterId wanted) {
+        Subscription opened = new Subscription(source, clock.nanos());
+        subscription = opened;
+        opened.open(wanted);
+    }
+
+    /** Subscribes at one of these processes, which have a newer map. They need not be among the sources. */
+    void switchTo(List<HostPort> ahead) {
+        ClusterId wanted = cluster.get();
+        boolean isThere = subscription != null && ahead.contains(subscription.source);
+        if (!closed && wanted != null && !ahead.isEmpty() && !isThere) {
+            resubscribe();
+            subscribe(ahead.get(0), wanted);
         }
     }
 
