@@ -1,7 +1,8 @@
 package io.ringkv.manager.recovery;
 
-import io.ringkv.manager.state.Generations;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -24,6 +25,7 @@ import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Generations;
 import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
@@ -112,6 +114,13 @@ final class GroupPlanner {
         checkAbsent(without);
         Operations operations = recoverShards(floor);
         int level = shards.values().stream().mapToInt(ManagedShard::level).reduce(survivor.level(), Math::max);
+        if (level > FeatureLevel.HIGHEST) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("The cluster is at feature level " + level + ", but this release supports only "
+                            + FeatureLevel.HIGHEST)
+                    .advice("Run the command with the servers' release")
+                    .build();
+        }
         // Every server had to support the level before it was raised.
         servers.replaceAll((id, server) -> new RegisteredServer(
                 server.record(),
@@ -204,7 +213,8 @@ final class GroupPlanner {
         }
         if (!missing.isEmpty()) {
             String labels = missing.stream().sorted().collect(Collectors.joining(","));
-            blockers.add("Servers that may know more recent changes do not answer. Start them, or pass --without "
+            blockers.add("Servers that may know more recent changes do not answer. Start them,"
+                    + " add them to --endpoints if they have new addresses, or pass --without "
                     + labels + " to continue without them.");
         }
     }

@@ -6,6 +6,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.file.DurableFiles;
+import io.ringkv.manager.identity.AdvertisedAddresses;
 import io.ringkv.manager.identity.JoinRecord;
 import io.ringkv.manager.identity.KnownAddresses;
 import io.ringkv.manager.identity.ManagerIdentity;
@@ -14,10 +15,12 @@ import io.ringkv.manager.identity.Quarantine;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.log.StateSnapshot;
 import io.ringkv.manager.main.ManagerConfig;
+import io.ringkv.manager.main.ManagerFormatCheck;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Ports;
+import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftMember;
@@ -81,6 +84,8 @@ public final class GroupRecovery implements AutoCloseable {
      */
     public GroupPlan run(boolean apply, Consumer<GroupPlan> show) {
         Path data = request.config().dataDirectory();
+        // A newer file would otherwise count as damage, and be quarantined.
+        ManagerFormatCheck.run(data);
         ManagerIdentity identity =
                 Files.exists(data.resolve("identity")) ? open().identity() : ManagerIdentity.fresh(id);
         GroupId oldGroup = identity.isMember() ? identity.group() : null;
@@ -139,7 +144,8 @@ public final class GroupRecovery implements AutoCloseable {
         String label = !config.label().isEmpty() ? config.label() : known != null ? known.label() : planner.freeLabel();
         Ports ports = config.ports();
         if (known != null && (request.keepsAddress() || ports.client() == 0)) {
-            return new ManagerRecord(id, label, known.clientAddress(), known.peerAddress(), known.raftAddress());
+            ProcessAddresses last = AdvertisedAddresses.read(config.dataDirectory(), known);
+            return new ManagerRecord(id, label, last.client(), last.peer(), last.raft());
         }
         if (ports.client() == 0) {
             throw new RingKvException(
@@ -153,12 +159,8 @@ public final class GroupRecovery implements AutoCloseable {
                         .toList(),
                 "manager",
                 host);
-        return new ManagerRecord(
-                id,
-                label,
-                new HostPort(host, ports.client()).toString(),
-                new HostPort(host, ports.peer()).toString(),
-                new HostPort(host, ports.raft()).toString());
+        ProcessAddresses wanted = ports.on(host);
+        return new ManagerRecord(id, label, wanted.client(), wanted.peer(), wanted.raft());
     }
 
     private void write(DataDirectory<ManagerIdentity> opened, GroupPlan plan) {

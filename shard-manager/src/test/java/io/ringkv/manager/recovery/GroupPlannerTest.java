@@ -1,7 +1,9 @@
 package io.ringkv.manager.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
@@ -204,6 +206,14 @@ final class GroupPlannerTest {
 
         ledgers.remove(id(3));
         assertThat(plan().blockers()).singleElement().asString().contains("is in no shard map");
+    }
+
+    @Test
+    void refusesAClusterAboveTheLevelOfThisRelease() {
+        healthy(1, 2, 3);
+        holds(2, member(1, 2, 3).setLevel(FeatureLevel.HIGHEST + 1));
+
+        assertThatThrownBy(this::plan).hasMessageContaining("this release supports only");
     }
 
     @Test

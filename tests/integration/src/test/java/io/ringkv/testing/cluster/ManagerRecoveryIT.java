@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
@@ -150,6 +151,7 @@ final class ManagerRecoveryIT {
                         .map(ServerProcess::shardMap)
                         .allMatch(map -> map != null && map.ringEpoch() >= 2 * GENERATION));
         cluster.awaitReady(WAIT);
+        assertThat(cluster.manager("m9").state().level()).isEqualTo(FeatureLevel.HIGHEST);
         assertThat(cluster.manager("m9").leadership().term()).isGreaterThan(2 * GENERATION);
     }
 

@@ -9,6 +9,7 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -107,7 +108,7 @@ final class NewAddressesIT {
     }
 
     @Test
-    void aCopyBesideTheRunningOriginalIsRefusedAndARunningServerFollowsTheOnlyManager() throws Exception {
+    void aCopyNeverTakesThePlaceOfAProcessThatHasMovedOrWasRecovered() throws Exception {
         // A pause of the original must not pass for its end.
         suspectMillis = 20_000;
         startManager("m0", 0);
@@ -139,7 +140,30 @@ final class NewAddressesIT {
                     .get(TIMEOUT.toSeconds(), TimeUnit.SECONDS));
             Objects.requireNonNull(servers.remove("s0-copy")).closeQuickly();
             checkServes(client);
+
+            recoverWhileTheServerMovesAgain(client);
         }
+    }
+
+    private void recoverWhileTheServerMovesAgain(RingKvClient client) throws Exception {
+        stopAll();
+        startServer("s0", 5, 2);
+        EmbeddedCluster.await(
+                TIMEOUT, () -> recover().exitCode() == 0, () -> recover().err());
+        assertThat(recover("--apply").exitsWith(0).out()).contains("at " + addresses(2));
+        startManager("m0", 2);
+        checkServes(client);
+        assertThat(Objects.requireNonNull(managers.get("m0")).state().level()).isEqualTo(FeatureLevel.HIGHEST);
+
+        // The copy is a majority of the replaced group, and knows no server's present address.
+        startManager("m0-copy", 0, 2);
+        Objects.requireNonNull(managers.get("m0-copy")).gone().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+    }
+
+    private CommandOutput recover(String... options) {
+        Stream<Object> command = Stream.of(
+                "manager", "recover", "--data", root.resolve("m0"), "--endpoints", addresses(5), "--timeout", "60s");
+        return CommandOutput.of(Stream.concat(command, Stream.of(options)).toArray());
     }
 
     private static void isRefusedAsCopy(Throwable failure) {
