@@ -1,29 +1,21 @@
 package io.ringkv.raft.workaround;
 
-import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.storage.AckState;
 import io.ringkv.raft.storage.AckStateFile;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
-import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
-import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
-import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
-import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.protocol.TermIndex;
-import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
-import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import org.apache.ratis.thirdparty.io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.ServerCall;
@@ -37,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Intercepts the Raft RPCs that this member receives, and its replies, to enforce safety rules that Ratis does not.
  *
  * <ul>
- *   <li>It records the term, vote and acknowledged index before a reply leaves (see {@link AckState}).
+ *   <li>It checks and records each reply before it leaves (see {@link ReplyGuard}).
  *   <li>It detects that this member has lost part of its log. A leader tells each follower the commit index that the
  *       follower last reported; if the log ends before it, entries are lost. This works even if the local
  *       {@link AckState} was lost with them.
@@ -92,6 +84,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
 
     private final ByteString self;
     private final ConcurrentHashMap<ByteString, InterceptedGroup> groups = new ConcurrentHashMap<>();
+    private final ReplyGuard replies = new ReplyGuard(groups::get);
 
     public RaftRpcInterceptor(RaftPeerId self) {
         this.self = self.toByteString();
@@ -157,7 +150,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
             throw new IOException("the group is handling a vote, a snapshot or another append");
         }
         try {
-            return ratis.apply(LeaderCommit.withCappedCommit(request)).thenApply(this::checkAndRecord);
+            return ratis.apply(LeaderCommit.withCappedCommit(request)).thenApply(replies::checkAndRecord);
         } finally {
             tracked.requestLock.unlock();
         }
@@ -166,7 +159,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     @Override
     public <Q, R> ServerCall.Listener<Q> interceptCall(
             ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-        InterceptedCall<Q, R> answers = new InterceptedCall<>(call);
+        InterceptedCall<Q, R> answers = new InterceptedCall<>(call, replies);
         return new SimpleForwardingServerCallListener<>(next.startCall(answers, headers)) {
             /** The group of a unary election call, which gRPC executes at half-close. */
             private @Nullable InterceptedGroup elects;
@@ -256,169 +249,8 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
         }
     }
 
-    private final class InterceptedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-        /** The request that is answered; there is one in a call for a vote. */
-        private volatile @Nullable RequestVoteRequestProto asked;
-
-        private final AtomicBoolean isClosed = new AtomicBoolean();
-        private boolean headersSent;
-
-        InterceptedCall(ServerCall<Q, R> call) {
-            super(call);
-        }
-
-        /** Both Ratis and this interceptor may close the call, and gRPC treats a second close as an error. */
-        @Override
-        public void close(Status status, Metadata trailers) {
-            if (isClosed.compareAndSet(false, true)) {
-                super.close(status, trailers);
-            }
-        }
-
-        @SuppressWarnings("unchecked") // the call is one for appends
-        void replyInsteadOfRatis(AppendEntriesReplyProto reply) {
-            sendHeaders(new Metadata());
-            send((R) reply);
-            request(1);
-        }
-
-        @Override
-        public synchronized void sendHeaders(Metadata headers) {
-            if (!headersSent) {
-                headersSent = true;
-                super.sendHeaders(headers);
-            }
-        }
-
-        /** gRPC allows one sender at a time, and Ratis replies on threads of its own. */
-        private synchronized void send(R message) {
-            super.sendMessage(message);
-        }
-
-        @Override
-        @SuppressWarnings("unchecked") // a message is replaced by one of its type
-        public void sendMessage(R message) {
-            if (message instanceof AppendEntriesReplyProto reply) {
-                send((R) checkAndRecord(reply));
-                return;
-            }
-            if (message instanceof RequestVoteReplyProto reply) {
-                recordReply(reply, asked);
-                InterceptedGroup tracked = of(reply.getServerReply());
-                send((R) (tracked != null && tracked.isBeginning ? counted(reply, tracked.file.ackState()) : reply));
-                return;
-            }
-            if (message instanceof InstallSnapshotReplyProto reply) {
-                InterceptedGroup tracked = of(reply.getServerReply());
-                if (tracked != null) {
-                    tracked.file.answers(reply.getTerm());
-                }
-            }
-            send(message);
-        }
-    }
-
-    /**
-     * Makes the vote of a late initial voter count. A candidate that has committed entries ignores the vote of a member
-     * with an empty log (Ratis: {@code LeaderElection#nonEmptyLog}), which may have lost its disk. A member that never
-     * acknowledged an entry has lost none, and its vote may be needed. So its reply omits the last entry, as older
-     * versions of Ratis do.
-     */
-    static RequestVoteReplyProto counted(RequestVoteReplyProto reply, AckState ackState) {
-        boolean hasNoEntry = reply.getLastEntry().getTerm() == 0;
-        boolean hadNone = ackState.acknowledged().equals(LogPosition.NONE) && ackState.committed() < 0;
-        return hasNoEntry && hadNone ? reply.toBuilder().clearLastEntry().build() : reply;
-    }
-
     private @Nullable InterceptedGroup of(RaftRpcRequestProto request) {
         return groups.get(request.getRaftGroupId().getId());
-    }
-
-    private @Nullable InterceptedGroup of(RaftRpcReplyProto reply) {
-        return groups.get(reply.getRaftGroupId().getId());
-    }
-
-    /**
-     * Caps the commit index of a heartbeat reply at what is on disk here. Ratis replies with the leader's commit index
-     * (Ratis: {@code RaftServerImpl#appendEntriesAsync}). The leader remembers it, so after a crash before the fsync
-     * this member would appear to have lost entries.
-     */
-    private AppendEntriesReplyProto onDisk(AppendEntriesReplyProto reply) {
-        InterceptedGroup tracked = reply.getIsHearbeat() ? of(reply.getServerReply()) : null;
-        long committed = tracked == null ? Member.UNKNOWN : tracked.member.committed();
-        return reply.getFollowerCommit() <= committed
-                ? reply
-                : reply.toBuilder().setFollowerCommit(committed).build();
-    }
-
-    /** Returns a reply that claims no more than is on disk, after recording it. */
-    private AppendEntriesReplyProto checkAndRecord(AppendEntriesReplyProto reply) {
-        AppendEntriesReplyProto capped = onDisk(reply);
-        InterceptedGroup group = of(capped.getServerReply());
-        if (group == null) {
-            return capped;
-        }
-        long flushed = isAcknowledgement(capped) ? group.member.flushed() : Member.UNKNOWN;
-        if (capped.getMatchIndex() > flushed) {
-            group.file.answers(capped.getTerm());
-            group.onEntryAccepted(); // rejections between two such replies do not indicate a lost log tail
-            return notYet(capped, flushed);
-        }
-        recordReply(capped, group);
-        return capped;
-    }
-
-    private static boolean isAcknowledgement(AppendEntriesReplyProto reply) {
-        return reply.getResult() == AppendResult.SUCCESS && !reply.getIsHearbeat();
-    }
-
-    /**
-     * Replaces an acknowledgement with a request to resend everything after the last entry on disk. Ratis acknowledges
-     * an entry that it already has without checking that it was fsynced (Ratis: {@code SegmentedRaftLog#appendImpl}).
-     * An entry that is resent after a broken connection may still be on its way to the disk, or its write may have
-     * failed.
-     */
-    static AppendEntriesReplyProto notYet(AppendEntriesReplyProto reply, long flushed) {
-        return reply.toBuilder()
-                .setResult(AppendResult.INCONSISTENCY)
-                .setNextIndex(flushed < 0 ? reply.getMatchIndex() : flushed + 1)
-                .setMatchIndex(RaftLog.INVALID_LOG_INDEX)
-                .setFollowerCommit(Math.min(reply.getFollowerCommit(), flushed))
-                .build();
-    }
-
-    private static void recordReply(AppendEntriesReplyProto reply, InterceptedGroup tracked) {
-        if (isAcknowledgement(reply)) {
-            tracked.file.acknowledges(
-                    reply.getTerm(), reply.getMatchIndex(), Math.min(reply.getFollowerCommit(), reply.getMatchIndex()));
-            tracked.onEntryAccepted();
-            return;
-        }
-        tracked.file.answers(reply.getTerm());
-        LogPosition acknowledged = tracked.file.ackState().acknowledged();
-        if (acknowledged.term() == reply.getTerm()) {
-            // The reported commit index may be ahead of the disk (Ratis: RaftServerImpl#appendEntriesAsync).
-            tracked.file.commits(Math.min(reply.getFollowerCommit(), acknowledged.index()));
-        }
-        if (reply.getResult() == AppendResult.INCONSISTENCY) {
-            tracked.onAppendRejected(reply.getNextIndex());
-        }
-    }
-
-    private void recordReply(RequestVoteReplyProto reply, @Nullable RequestVoteRequestProto asked) {
-        InterceptedGroup tracked = of(reply.getServerReply());
-        if (tracked == null) {
-            return;
-        }
-        // A granted pre-vote is not binding.
-        if (asked != null && !asked.getPreVote() && reply.getServerReply().getSuccess()) {
-            tracked.file.votes(
-                    reply.getTerm(),
-                    Long.parseUnsignedLong(
-                            asked.getServerRequest().getRequestorId().toStringUtf8(), 16));
-        } else {
-            tracked.file.answers(reply.getTerm());
-        }
     }
 
     private void onAppendRequest(AppendEntriesRequestProto request) {

@@ -55,15 +55,12 @@ class RaftRpcInterceptorTest {
         RequestVoteReplyProto empty = reply(0, -1);
         RequestVoteReplyProto filled = reply(2, 7);
 
-        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE).hasLastEntry())
+        assertThat(ReplyGuard.counted(empty, AckState.NONE).hasLastEntry()).isFalse();
+        assertThat(ReplyGuard.counted(empty, AckState.NONE.voted(3, 1)).hasLastEntry())
                 .isFalse();
-        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE.voted(3, 1)).hasLastEntry())
-                .isFalse();
-        assertThat(RaftRpcInterceptor.counted(filled, AckState.NONE)).isSameAs(filled);
-        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE.acknowledged(2, 7)))
-                .isSameAs(empty);
-        assertThat(RaftRpcInterceptor.counted(empty, AckState.NONE.committed(7)))
-                .isSameAs(empty);
+        assertThat(ReplyGuard.counted(filled, AckState.NONE)).isSameAs(filled);
+        assertThat(ReplyGuard.counted(empty, AckState.NONE.acknowledged(2, 7))).isSameAs(empty);
+        assertThat(ReplyGuard.counted(empty, AckState.NONE.committed(7))).isSameAs(empty);
     }
 
     /**
