@@ -6,6 +6,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.rpc.DigestAt;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The replicated log of the manager group, as this member sees it. Thread-safe and non-blocking. */
@@ -29,6 +30,14 @@ public interface ClusterLog {
      *     {@link ProposalFailedException}
      */
     CompletionStage<Applied> propose(LoggedCommand command);
+
+    /**
+     * Completes once every entry that is in this member's log now has been applied or replaced, or exceptionally with a
+     * {@link ProposalFailedException}. The default suits a log that applies each entry as it is proposed.
+     */
+    default CompletableFuture<Void> allApplied() {
+        return CompletableFuture.completedFuture(null);
+    }
 
     /** Of a leader: milliseconds since each other member last answered; empty for others. */
     Map<ManagerId, Long> silentMillis();

@@ -10,6 +10,7 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.admin.StatusReport;
+import io.ringkv.manager.control.upgrade.LevelGuard;
 import io.ringkv.manager.control.upgrade.ManagerReports;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.BootstrapRecord;
@@ -330,8 +331,9 @@ public final class ManagerControl {
     }
 
     private CompletionStage<Applied> propose(ClusterCommand command, long decidedInTerm, long expectedRingEpoch) {
-        return log.propose(new LoggedCommand(
-                log.state().level(), wallClock.millis(), self, decidedInTerm, expectedRingEpoch, command));
+        LoggedCommand logged = new LoggedCommand(
+                log.state().level(), wallClock.millis(), self, decidedInTerm, expectedRingEpoch, command);
+        return LevelGuard.propose(log, logged, thread);
     }
 
     /** A request on the control thread. */

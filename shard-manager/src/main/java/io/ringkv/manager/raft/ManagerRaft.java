@@ -304,11 +304,27 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         return proposeBytes(EntryCodec.encode(command));
     }
 
+    @Override
+    public CompletableFuture<Void> allApplied() {
+        CompletableFuture<Void> applied = new CompletableFuture<>();
+        Runnable closed = () -> applied.completeExceptionally(notOpen());
+        RaftDivision division = division();
+        if (division == null) {
+            closed.run();
+        } else {
+            division.machine().whenApplied(division.lastLogged().index(), () -> applied.complete(null), closed);
+        }
+        return applied;
+    }
+
+    private static ProposalFailedException notOpen() {
+        return new ProposalFailedException(true, "the manager group is not open in this process");
+    }
+
     CompletionStage<Applied> proposeBytes(byte[] entry) {
         RaftDivision division = division();
         if (division == null) {
-            return CompletableFuture.failedFuture(
-                    new ProposalFailedException(true, "the manager group is not open in this process"));
+            return CompletableFuture.failedFuture(notOpen());
         }
         return division.propose(entry).thenApply(Applied.class::cast).exceptionally(failure -> {
             Throwable cause = failure instanceof CompletionException wrapped && wrapped.getCause() != null

@@ -22,6 +22,9 @@ public final class MemoryLog implements ClusterLog {
     private Leadership leadership = Leadership.NONE;
     private boolean losesProposals;
 
+    /** Incomplete while a test pretends that entries are still to be applied. */
+    CompletableFuture<Void> allApplied = CompletableFuture.completedFuture(null);
+
     public void leadIn(long term, ManagerId self) {
         leadership = new Leadership(true, term, self);
     }
@@ -54,6 +57,11 @@ public final class MemoryLog implements ClusterLog {
         Applied applied = ClusterMachine.apply(state, logged, leadership.term(), entries.size());
         state = applied.state();
         return CompletableFuture.completedFuture(applied);
+    }
+
+    @Override
+    public CompletableFuture<Void> allApplied() {
+        return allApplied;
     }
 
     @Override

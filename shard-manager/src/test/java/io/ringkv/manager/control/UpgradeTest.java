@@ -8,6 +8,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.control.admin.AdminHandler;
+import io.ringkv.manager.control.upgrade.LevelGuard;
 import io.ringkv.manager.control.upgrade.ManagerReports;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterInvariants;
@@ -31,6 +32,7 @@ import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.UpgradeCluster;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** The leading manager raises the feature level only when every member can read it, and then finishes the upgrade. */
@@ -147,6 +149,30 @@ class UpgradeTest extends LeadingManager {
 
         assertThat(decide(decided).refusal()).isNotNull();
         assertThat(log.state().level()).isEqualTo(1);
+    }
+
+    @Test
+    void logsNothingWhenAnEntryInFlightRulesTheUpgradeOut() {
+        restartedWithNewRelease();
+        log.allApplied = new CompletableFuture<>();
+        CompletableFuture<ChangeReply> reply = beginUpgrade(0);
+        assertThat(reply).isNotDone();
+
+        register(2);
+        log.allApplied.complete(null);
+
+        assertThatThrownBy(reply::join).hasMessageContainingAll("SAFETY_REFUSED", "s2 (ACTIVE)");
+        assertPlacedAtLevel1();
+    }
+
+    @Test
+    void logsNothingForAnOutdatedRingEpochOrTerm() {
+        restartedWithNewRelease();
+        assertThatThrownBy(beginUpgrade(1)::join).hasMessageContaining("PLAN_STALE");
+        log.leadIn(controller.term() + 1, SELF);
+        assertThatThrownBy(beginUpgrade(0)::join).hasMessageContaining("MANAGER_UNAVAILABLE");
+
+        assertPlacedAtLevel1();
     }
 
     @Test
@@ -279,14 +305,20 @@ class UpgradeTest extends LeadingManager {
         return applied;
     }
 
-    private ChangeReply upgrade() {
+    private CompletableFuture<ChangeReply> beginUpgrade(long expectedRingEpoch) {
         AdminHandler handler = new AdminHandler(
-                log, (command, term, epoch) -> log.propose(new LoggedCommand(1, 1, SELF, term, epoch, command)));
+                log,
+                (command, term, epoch) ->
+                        LevelGuard.propose(log, new LoggedCommand(1, 1, SELF, term, epoch, command), Runnable::run));
         ChangeRequest request = ChangeRequest.newBuilder()
                 .setUpgradeCluster(UpgradeCluster.getDefaultInstance())
+                .setExpectedRingEpoch(expectedRingEpoch)
                 .build();
-        ChangeReply reply =
-                handler.change(request, controller).toCompletableFuture().join();
+        return handler.change(request, controller).toCompletableFuture();
+    }
+
+    private ChangeReply upgrade() {
+        ChangeReply reply = beginUpgrade(0).join();
         controller.stateChanged(log.state());
         return reply;
     }

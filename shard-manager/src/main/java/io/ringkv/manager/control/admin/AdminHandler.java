@@ -16,7 +16,6 @@ import io.ringkv.manager.placement.OperationLimits;
 import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
-import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.command.CancelOperation;
@@ -25,7 +24,6 @@ import io.ringkv.manager.state.command.DrainServer;
 import io.ringkv.manager.state.command.MaintainServer;
 import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.PauseOperations;
-import io.ringkv.manager.state.command.RaiseLevel;
 import io.ringkv.manager.state.command.RemoveServer;
 import io.ringkv.manager.state.command.SetReplicationFactor;
 import io.ringkv.rpc.Answer;
@@ -209,7 +207,7 @@ public final class AdminHandler {
                 new SetReplicationFactor(request.getSetReplicationFactor().getReplicationFactor());
             case PAUSE_OPERATIONS ->
                 new PauseOperations(request.getPauseOperations().getPaused());
-            case UPGRADE_CLUSTER -> upgrade(state, controller);
+            case UPGRADE_CLUSTER -> controller.upgrade().command(state);
             case CANCEL_OPERATION -> cancel(state, request.getCancelOperation().getNumber());
             case RECOVER_SHARD ->
                 new Recovery(state, controller)
@@ -222,16 +220,6 @@ public final class AdminHandler {
                 throw new RingKvException(
                         ErrorCode.OPERATION_UNSUPPORTED, "This manager does not support the requested change");
         };
-    }
-
-    /** Decides the command before it is logged, because an older manager could not read the entry, even if refused. */
-    private static @Nullable RaiseLevel upgrade(ClusterState state, ClusterController controller) {
-        RaiseLevel command = controller.upgrade().command(state);
-        Decision decision = command.decide(state);
-        if (decision.refusal() != null) {
-            throw decision.refusal().toException();
-        }
-        return decision.events().isEmpty() ? null : command;
     }
 
     /** A finished operation needs no undoing, however it ended. */

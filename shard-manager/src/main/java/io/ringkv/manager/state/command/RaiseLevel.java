@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  *
  * <p>Invariant: no log or snapshot holds anything that a member of the cluster cannot read. Every server that may
  * return must therefore support the level, including those that are DOWN. An older manager cannot read this entry even
- * if it is refused, so the leader must {@link #decide} it before proposing it.
+ * if it is refused, so the leader logs it only if it will take effect ({@code LevelGuard}).
  *
  * @param level the new level
  * @param managers the managers that have told the leader that they support it
