@@ -78,6 +78,7 @@ public final class CatchUpTracker {
 
         private final GroupId group;
         private final Map<ServerId, Replica> replicas = new TreeMap<>();
+        private final Map<ServerId, Long> terms = new TreeMap<>();
         private long leaderTerm;
         private long leaderReports;
         private long committed;
@@ -94,6 +95,11 @@ public final class CatchUpTracker {
                 replicas.remove(server);
                 return;
             }
+            Long termBefore = terms.put(server, report.getTerm());
+            if (termBefore != null && report.getTerm() < termBefore) {
+                // The replica was restored from an older copy, so the next leader may have a term that is over.
+                leaderTerm = 0;
+            }
             Replica replica = replicas.get(server);
             if (replica == null || replica.bootId != bootId || report.getAppliedIndex() < replica.applied) {
                 replica = new Replica(bootId, leaderReports);
@@ -105,7 +111,10 @@ public final class CatchUpTracker {
                 leaderTerm = report.getTerm();
                 leaderReports++;
                 committedBefore = committed;
-                committed = Math.max(committed, report.getCommitIndex());
+                // Lower than before if the shard has lost entries to a restore. No replica could catch up with those.
+                committed = report.getCommitIndex();
+                committedOneGracePeriodAgo = Math.min(committedOneGracePeriodAgo, committed);
+                committedLongAgo = Math.min(committedLongAgo, committed);
                 replica.isDone = true;
                 replicas.values().forEach(this::judge);
             } else {

@@ -118,6 +118,21 @@ class CatchUpTrackerTest {
     }
 
     @Test
+    void followsALeaderThatLacksEntriesAfterARestore() {
+        for (long termAfterwards : new long[] {6, 4}) {
+            leader(5, 500);
+            pass(2 * GRACE_PERIOD);
+
+            follower(2, 100);
+            leader(termAfterwards, 100);
+            follower(2, 100);
+
+            assertThat(List.of(LEADER, FOLLOWER)).as("term %d", termAfterwards).allMatch(this::isDone);
+            catchUp.retain(Set.of());
+        }
+    }
+
+    @Test
     void forgetsShardsThatAreGone() {
         follower(1, 100);
         leader(4, 100);
