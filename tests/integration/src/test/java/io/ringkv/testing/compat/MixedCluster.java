@@ -3,6 +3,7 @@ package io.ringkv.testing.compat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.testing.process.ClusterPorts;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Three servers and three managers as processes, each of which can run any distribution on its data directory. */
 final class MixedCluster implements AutoCloseable {
@@ -21,7 +23,7 @@ final class MixedCluster implements AutoCloseable {
     private static final long END_SECONDS = 120;
 
     /** Frequent snapshots, so that both releases read the other's; a quick manager, so that the test is short. */
-    private static final List<String> SERVER_SETTINGS = List.of("snapshot.entries=200", "manager.heartbeat=200ms");
+    private static final List<String> SERVER_SETTINGS = List.of("snapshot.entries=100", "manager.heartbeat=200ms");
 
     private static final List<String> MANAGER_SETTINGS = List.of(
             "liveness.tick=200ms", "operation.balance-after=500ms", "operation.retry-after=1s", "down-after=10m");
@@ -55,6 +57,19 @@ final class MixedCluster implements AutoCloseable {
     /** What the last process of this name has logged. */
     String log(String name) {
         return Commands.read(root.resolve(name + ".log"));
+    }
+
+    boolean allReplicasHaveSnapshots() {
+        return SERVERS.stream()
+                .flatMap(name -> list(data(name).resolve("raft").toFile()))
+                .filter(group -> new File(group, "current").isDirectory())
+                .allMatch(group -> list(new File(group, "sm"))
+                        .anyMatch(file -> file.getName().matches("snapshot\\.\\d+_\\d+")));
+    }
+
+    /** Unlike {@code Files.list}, tolerates a directory that a running process deletes. */
+    private static Stream<File> list(File directory) {
+        return Stream.ofNullable(directory.listFiles()).flatMap(Stream::of);
     }
 
     /** Starts a server or manager; returns before it serves. */

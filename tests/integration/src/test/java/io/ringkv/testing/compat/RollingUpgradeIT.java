@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -90,10 +91,9 @@ final class RollingUpgradeIT {
 
         upgradeServersAndGoBack(old);
         String oldManager = upgradeManagersAndGoBack(old);
-        Commands.awaitOutput(
-                "cluster upgrade --endpoints " + cluster.endpoints(), "to the leader: " + oldManager + ".");
-        assertThat(ringkv("cluster upgrade").output()).contains("SAFETY_REFUSED", "s2 (");
+        awaitUpgrade("SAFETY_REFUSED");
         restart(oldManager, NEW);
+        awaitUpgrade("servers that last ran an older release: s2 ");
         restart("s2", NEW);
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
             assertThat(cluster.data(name).resolve("identity")).content().contains("format: 1\n");
@@ -168,7 +168,7 @@ final class RollingUpgradeIT {
         awaitEveryServerLeadsAndFollows();
     }
 
-    /** Returns the manager that went back: it follows a leader of the new release. */
+    /** The followers go first, so that each release leads the other. Returns the manager that went back. */
     private String upgradeManagersAndGoBack(Path old) throws Exception {
         String leader = Objects.requireNonNull(view.managerLeader());
         for (String name : MixedCluster.MANAGERS) {
@@ -182,10 +182,6 @@ final class RollingUpgradeIT {
                 .findFirst()
                 .orElseThrow();
         restart(follower, old);
-        // Either release may lead by now. Only the new one names all the processes that are left.
-        while (follower.equals(view.managerLeader())) {
-            restart(follower, old);
-        }
         return follower;
     }
 
@@ -201,8 +197,7 @@ final class RollingUpgradeIT {
         String server = view.label(view.shards().get(0).getLeader());
         // The server is killed first, so that its shard certainly needs a new leader to reach the level.
         cluster.kill(server);
-        Commands.Result raised = ringkv("cluster upgrade");
-        assertThat(raised.exitCode()).as(raised.output()).isZero();
+        awaitUpgrade("feature level was raised|already at the highest");
         awaitFormat2(manager);
         cluster.kill(manager);
         await("the level is active", seen -> seen.status().getActiveLevel() == FeatureLevel.HIGHEST);
@@ -231,6 +226,20 @@ final class RollingUpgradeIT {
         say("the first release refuses to start: " + cluster.log("s1"));
     }
 
+    /** Repeats {@code cluster upgrade}, which fails in other ways while the managers elect a leader. */
+    private void awaitUpgrade(String regex) {
+        Pattern expected = Pattern.compile(regex);
+        String[] output = {""};
+        EmbeddedCluster.await(
+                PATIENCE,
+                () -> {
+                    output[0] = ringkv("cluster upgrade").output();
+                    return expected.matcher(output[0]).find();
+                },
+                () -> regex + " in " + output[0]);
+        say("cluster upgrade: " + output[0].strip());
+    }
+
     private void restart(String name, Path distribution) throws Exception {
         cluster.stop(name);
         cluster.start(name, distribution);
@@ -246,6 +255,8 @@ final class RollingUpgradeIT {
     /** Takes a replica from every server and gives it back, which copies a snapshot from the shard's leader. */
     private void receivesASnapshot(String server) {
         long before = snapshotsLoaded(server);
+        // A leader without a snapshot would send its log instead.
+        EmbeddedCluster.await(PATIENCE, cluster::allReplicasHaveSnapshots, () -> "snapshots in " + root);
         setReplicationFactor(2);
         await(
                 server + " has lost a replica",
