@@ -72,7 +72,7 @@ default_timeout() {
 # least three, because otherwise one would hold two of a shard's three replicas.
 default_per_jvm() {
   local cores
-  cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2)
+  count_cores
   if [ "$s_servers" -le $((8 * cores)) ]; then
     echo 1
   elif [ "$s_servers" -lt 30 ]; then

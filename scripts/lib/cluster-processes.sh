@@ -122,8 +122,6 @@ launch() { # process: start it unless it runs
     unset_foreign_settings "$id"
     share_memory
     [ -z "$small" ] || export RINGKV_SMALL=$small
-    # While a hundred shards elect their leaders, the managers' C2 JIT compilers would take a third of two cores.
-    case "$id" in m*) [ "$s_servers" -le 8 ] || export RINGKV_JAVA_OPTS="-XX:TieredStopAtLevel=1 ${RINGKV_JAVA_OPTS:-}" ;; esac
     # shellcheck disable=SC2016
     exec "${session[@]}" bash -c '
       file=$1; shift

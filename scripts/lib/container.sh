@@ -1,5 +1,5 @@
-# Adapts the JVM's options to the platform: its memory limit, the options that it sets itself, and its temporary
-# directory. To be sourced. It starts no program, because every command runs it. See docs/deploying.md.
+# Adapts the JVM's options to the platform: its limits, the options that it sets itself, and its temporary directory.
+# To be sourced. fit_to_platform starts no program, because every command runs it. See docs/deploying.md.
 # shellcheck shell=bash
 
 # Sets `mib` to a size as the JVM reads it, such as 512m or 2g; fails for anything else.
@@ -15,30 +15,55 @@ to_mib() { # size
   esac
 }
 
-# Sets `memory_limit` to the lowest limit, in MiB, of this process's cgroup and its ancestors; to nothing if there is none
-# below the machine's memory. A container sees its own cgroup at the root of the mount, whatever path /proc names.
-find_memory_limit() {
-  local base=${RINGKV_TOOLCHAIN_ROOT:-} controllers path mount file value lowest mib
-  memory_limit=''
-  { read -r _ value _ <"$base/proc/meminfo"; } 2>/dev/null && to_mib "${value}k" || return 0
-  lowest=$mib
+# Sets `cgroups` to the directories, of version 1 and 2, of this process's cgroup and its ancestors. Not all exist: a
+# container sees its own cgroup at the root of the mount, whatever path /proc names.
+find_cgroups() { # controller
+  local base=${RINGKV_TOOLCHAIN_ROOT:-} controllers path mount
+  cgroups=()
   [ -r "$base/proc/self/cgroup" ] || return 0
   while IFS=: read -r _ controllers path; do
     case ",$controllers," in
       ,,) mount=$base/sys/fs/cgroup ;;
-      *,memory,*) mount=$base/sys/fs/cgroup/memory ;;
+      *,"$1",*) mount=$base/sys/fs/cgroup/$1 ;;
       *) continue ;;
     esac
     while :; do
-      for file in memory.max memory.high memory.limit_in_bytes; do
-        if { read -r value <"$mount$path/$file"; } 2>/dev/null && to_mib "$value" && [ "$mib" -lt "$lowest" ]; then
-          lowest=$mib memory_limit=$mib
-        fi
-      done
+      cgroups+=("$mount$path")
       [[ $path == */* ]] || break
       path=${path%/*}
     done
   done <"$base/proc/self/cgroup"
+}
+
+# Sets `memory_limit` to the lowest limit of the cgroups, in MiB; to nothing if there is none below the machine's memory.
+find_memory_limit() {
+  local cgroups cgroup file value lowest mib
+  memory_limit=''
+  { read -r _ value _ <"${RINGKV_TOOLCHAIN_ROOT:-}/proc/meminfo"; } 2>/dev/null && to_mib "${value}k" || return 0
+  lowest=$mib
+  find_cgroups memory
+  for cgroup in ${cgroups[@]+"${cgroups[@]}"}; do
+    for file in memory.max memory.high memory.limit_in_bytes; do
+      if { read -r value <"$cgroup/$file"; } 2>/dev/null && to_mib "$value" && [ "$mib" -lt "$lowest" ]; then
+        lowest=$mib memory_limit=$mib
+      fi
+    done
+  done
+}
+
+# Sets `cores` to the number of cores, or to the lowest CPU quota of the cgroups, rounded up, if that is less.
+count_cores() {
+  local cgroups cgroup quota period
+  cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) # macOS has no nproc
+  find_cgroups cpu
+  for cgroup in ${cgroups[@]+"${cgroups[@]}"}; do
+    {
+      read -r quota period <"$cgroup/cpu.max" \
+        || { read -r quota <"$cgroup/cpu.cfs_quota_us" && read -r period <"$cgroup/cpu.cfs_period_us"; }
+    } 2>/dev/null || continue
+    case "$quota" in max | -1) continue ;; esac
+    [ "$quota" -ge $((cores * period)) ] || cores=$(((quota + period - 1) / period))
+  done
 }
 
 # Sets `mib` to the size in the last of these options that has the prefix; fails if there is none.

@@ -1,4 +1,5 @@
-# JVM options that make a process fast soon after its start. docs/performance.md has the measurements.
+# JVM options that make a process fast soon after its start. To be sourced, after container.sh. docs/performance.md has
+# the measurements.
 # shellcheck shell=bash
 
 # Sets JIT to the options for a command.
@@ -10,7 +11,7 @@ jit_options() { # command
     JIT+=(-XX:+UseTransparentHugePages)
   fi
   # With more cores, the compilers' threads do not take the CPU from the requests.
-  cores=$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN 2>/dev/null || echo 1)
+  count_cores
   [ "$cores" -le 4 ] || return 0
   if [ "$1" = manager ]; then
     JIT+=(-XX:TieredStopAtLevel=1)

@@ -68,6 +68,25 @@ final class ContainerScriptIT {
     }
 
     @Test
+    void countsTheCoresThatACpuQuotaLeavesAlsoWithoutNproc() throws Exception {
+        String onlyC1 = "-XX:TieredStopAtLevel=1";
+        machine.program("getconf", "echo 64")
+                .file("proc/self/cgroup", "5:cpu,cpuacct:/docker/1\n0::/pod/container\n")
+                .file("sys/fs/cgroup/pod/container/cpu.max", "max 100000\n")
+                .file("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n")
+                .file("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+        assertThat(options("manager")).doesNotContain(onlyC1);
+
+        machine.file("sys/fs/cgroup/pod/cpu.max", "450000 100000\n");
+        assertThat(options("manager")).doesNotContain(onlyC1);
+        machine.file("sys/fs/cgroup/pod/cpu.max", "400000 100000\n");
+        assertThat(options("manager")).contains(onlyC1);
+
+        machine.file("sys/fs/cgroup/pod/cpu.max", "max 100000\n").file("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "50000\n");
+        assertThat(options("manager")).contains(onlyC1);
+    }
+
+    @Test
     void aGivenHeapStaysAndOneThatCannotFitIsPointedOut() throws Exception {
         machine.variable("RINGKV_MEMORY", "2g").variable("RINGKV_HEAP", "1g");
         assertThat(effective("server", HEAP, DIRECT)).containsExactly("1g", "486m");
