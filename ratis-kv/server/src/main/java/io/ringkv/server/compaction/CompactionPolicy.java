@@ -10,6 +10,12 @@ final class CompactionPolicy {
     /** A store, two snapshots and the log between them take about this multiple of the data. */
     private static final long TOLERATED_TIMES_DATA = 4;
 
+    /**
+     * Under steady writes the log reaches back over two snapshot intervals, and a third snapshot is written before the oldest
+     * goes. Without this further multiple of the data, a compaction would follow each regular snapshot.
+     */
+    private static final long MORE_TIMES_DATA_UNDER_WRITES = 3;
+
     /** Above the size of an empty replica of any release. */
     private static final long TOLERATED_BYTES = 5L << 20;
 
@@ -46,7 +52,8 @@ final class CompactionPolicy {
             checksToSkip--;
             return false;
         }
-        return excess - remainingBytes > Math.max(TOLERATED_BYTES, written * BUSY_CHECKS);
+        long regular = written == 0 ? 0 : MORE_TIMES_DATA_UNDER_WRITES * usage.dataBytes();
+        return excess - remainingBytes - regular > Math.max(TOLERATED_BYTES, written * BUSY_CHECKS);
     }
 
     private static long excess(long diskBytes, long dataBytes) {

@@ -29,6 +29,15 @@ class CompactionPolicyTest {
     }
 
     @Test
+    void toleratesThePeakOfRegularSnapshotsUntilTheWritesEnd() {
+        assertThat(policy.isDue(mebibytes(6_500, 1_000, 1))).isFalse();
+        assertThat(policy.isDue(mebibytes(6_500, 500, 2))).as("after deletes").isTrue();
+        assertThat(policy.isDue(mebibytes(6_500, 1_000, 2)))
+                .as("without writes")
+                .isTrue();
+    }
+
+    @Test
     void doesNotRepeatACompactionForWhatItCouldNotFree() {
         policy.succeeded(mebibytes(900, 100, 0), mebibytes(500, 100, 0));
 

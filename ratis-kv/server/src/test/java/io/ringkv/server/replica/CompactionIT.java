@@ -4,6 +4,7 @@ import static io.ringkv.server.replica.Hosts.await;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
@@ -52,6 +53,7 @@ class CompactionIT {
     private Path root;
 
     private Hosts hosts;
+    private NanoClock clock = NanoClock.system();
     private volatile LongSupplier freeBytes = () -> 1L << 40;
 
     @BeforeEach
@@ -173,6 +175,29 @@ class CompactionIT {
         }
     }
 
+    @Test
+    @Tag("system")
+    void leavesALeaderAloneThatIsSendingItsSnapshot() {
+        hosts.snapshotBytesPerSecond = MIB;
+        hosts.startAll(3);
+        int away = hosts.numberOf(hosts.create(SHARD, 1, 2, 3)) % 3 + 1;
+        hosts.stop(away);
+        putAll(LARGE);
+        for (int number : new int[] {away % 3 + 1, (away + 1) % 3 + 1}) {
+            hosts.awaitValue(number, SHARD, "key" + (KEYS - 1), LARGE);
+            compact(number);
+        }
+        hosts.start(away);
+        await("the transfer", () -> hosts.snapshotBytesSent(hosts.numberOf(hosts.awaitLeader(SHARD))) > 0);
+        hosts.put(SHARD, "during", "the transfer");
+
+        clock = () -> 20 * System.nanoTime(); // so that the compaction soon stops waiting
+        await(
+                "the leader to refuse",
+                () -> String.valueOf(catchThrowable(() -> compact(hosts.numberOf(hosts.awaitLeader(SHARD)))))
+                        .contains("is being copied to another server"));
+    }
+
     /** Deletions are not fsynced, so after a power failure any of the deleted files may be back. */
     @Test
     @Tag("system")
@@ -269,7 +294,7 @@ class CompactionIT {
                 hosts.host(number),
                 new ReplicaPaths(hosts.data(number)),
                 new ShardLogEntries(Hosts.id(number), InstantSource.system()),
-                NanoClock.system(),
+                clock,
                 checkMillis);
         compactors.add(compactor);
         return compactor;
