@@ -145,9 +145,11 @@ public final class SnapshotProgress {
         keptIndex = index;
     }
 
-    /** Asks for a snapshot as soon as an entry has been applied since the last one. */
+    /** Asks for a snapshot in place of a damaged one. After a compaction, no entry may follow that one for a long time. */
     public void request() {
-        requested |= !underWay;
+        if (!underWay && !isPostponed()) {
+            CompletableFuture<Void> unused = force();
+        }
     }
 
     /** Whether the machine should begin a snapshot, or look after the one it began. */

@@ -199,6 +199,19 @@ class SnapshotProgressTest {
     }
 
     @Test
+    void replacesADamagedSnapshotWithoutANewEntry() throws Exception {
+        SnapshotProgress progress = underPressureAt(7);
+        progress.request();
+        poll(progress);
+        Path file = Files.writeString(group.resolve("sm/snapshot.1_7"), "damaged");
+
+        progress.request();
+        poll(progress);
+
+        assertThat(file).hasContent("state");
+    }
+
+    @Test
     void forcedSnapshotIsNotOneThatBeganEarlier() throws Exception {
         SnapshotProgress progress = underPressureAt(1_000);
         progress.poll("group", false, false, () -> null);
