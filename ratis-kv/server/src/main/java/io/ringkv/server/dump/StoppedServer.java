@@ -2,6 +2,7 @@ package io.ringkv.server.dump;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.file.VolumeEntries;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -94,10 +95,9 @@ public final class StoppedServer implements Closeable {
         for (Path parent : List.of(data.resolve(LIVE), data.resolve(QUARANTINE))) {
             if (Files.isDirectory(parent)) {
                 try (Stream<Path> children = Files.list(parent)) {
-                    // A name that starts with a dot marks a replica that was being created.
+                    // A replica that was being created has a hidden name too.
                     children.filter(child -> Files.isDirectory(child)
-                                    && !String.valueOf(child.getFileName()).startsWith(".")
-                                    && !child.endsWith("lost+found"))
+                                    && !VolumeEntries.isOfPlatform(String.valueOf(child.getFileName())))
                             .sorted()
                             .forEach(child -> replicas.add(data.relativize(child)));
                 }
