@@ -6,7 +6,19 @@
     <version>1</version>
   </parent>
   <artifactId>protobuf-4</artifactId>
-  <description>An application with a protobuf 4 that is older than RingKV's.</description>
+  <description>An application with protobuf 4.32, and with the Micrometer of Spring Boot.</description>
+
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-dependencies</artifactId>
+        <version>3.5.7</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
 
   <dependencies>
     <dependency>
