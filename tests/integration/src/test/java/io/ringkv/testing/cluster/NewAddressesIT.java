@@ -71,12 +71,7 @@ final class NewAddressesIT {
 
     @Test
     void peersAndClientsFollowOneProcessAndThenAllOfThem() {
-        for (int i = 0; i < 3; i++) {
-            startManager("m" + i, i);
-            startServer("s" + i, 3 + i, 0, 1, 2);
-        }
-        ClusterBootstrap.run(
-                addresses(0, 1, 2), EmbeddedClusterOptions.ofServers(3).withShards(3), TIMEOUT);
+        startCluster();
         try (RingKvClient client = connect(0, 1, 2)) {
             checkServes(client);
 
@@ -84,16 +79,6 @@ final class NewAddressesIT {
             Objects.requireNonNull(managers.remove("m0")).closeNow();
             startManager("m0", 6);
             startServer("s0", 7, 0, 1, 2);
-            checkServes(client);
-
-            // Each takes the former address of another process, and only the servers are told where the managers are.
-            stopAll();
-            startServer("s0", 4, 1, 5, 6);
-            startServer("s1", 7, 1, 5, 6);
-            startServer("s2", 2, 1, 5, 6);
-            startManager("m0", 1);
-            startManager("m1", 6);
-            startManager("m2", 5);
             checkServes(client);
 
             stopAll();
@@ -105,6 +90,34 @@ final class NewAddressesIT {
         try (RingKvClient client = connect(13)) {
             checkServes(client);
         }
+    }
+
+    @Test
+    @Tag("soak")
+    void processesTakeOverEachOthersAddresses() {
+        startCluster();
+        try (RingKvClient client = connect(0, 1, 2)) {
+            checkServes(client);
+
+            // Only the servers are told where the managers are.
+            stopAll();
+            startServer("s0", 4, 0, 1, 5);
+            startServer("s1", 3, 0, 1, 5);
+            startServer("s2", 2, 0, 1, 5);
+            startManager("m0", 1);
+            startManager("m1", 0);
+            startManager("m2", 5);
+            checkServes(client);
+        }
+    }
+
+    private void startCluster() {
+        for (int i = 0; i < 3; i++) {
+            startManager("m" + i, i);
+            startServer("s" + i, 3 + i, 0, 1, 2);
+        }
+        ClusterBootstrap.run(
+                addresses(0, 1, 2), EmbeddedClusterOptions.ofServers(3).withShards(3), TIMEOUT);
     }
 
     @Test
