@@ -18,7 +18,17 @@ record Release(Path directory) {
     static final String ALL = "io.ringkv.testing.compat.Release#all";
 
     static List<Release> all() throws IOException {
-        try (Stream<Path> directories = Files.list(SourceTree.path("tests/integration/src/test/resources/compat"))) {
+        return in("compat");
+    }
+
+    /** The first commits of format versions that are not a release's. They have only the data set {@code killed}. */
+    static List<Release> formatVersions() throws IOException {
+        return in("formats");
+    }
+
+    private static List<Release> in(String resource) throws IOException {
+        Path parent = SourceTree.path("tests/integration/src/test/resources").resolve(resource);
+        try (Stream<Path> directories = Files.list(parent)) {
             return directories
                     .filter(Files::isDirectory)
                     .sorted()

@@ -23,8 +23,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * This build opens the data directories of every release and finds everything in them, before and after
- * {@code cluster upgrade}.
+ * This build opens the data directories of every release and format version, and finds everything in them, before and
+ * after {@code cluster upgrade}.
  *
  * <p>The directories store their addresses, so the cases use the same fixed ports and must run one after another.
  */
@@ -32,11 +32,13 @@ final class StoredDataIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     /** After a clean shutdown a server reuses its stores. Without them, or after a crash, it loads its snapshots. */
     static Stream<Arguments> dataSets() throws IOException {
-        return Release.all().stream()
+        Stream<Arguments> releases = Release.all().stream()
                 .flatMap(release -> Stream.of(
                         arguments(release, "stopped", true),
                         arguments(release, "stopped", false),
                         arguments(release, "killed", true)));
+        return Stream.concat(
+                releases, Release.formatVersions().stream().map(commit -> arguments(commit, "killed", true)));
     }
 
     @ParameterizedTest(name = "{0}, {1}, with stores: {2}")
@@ -69,7 +71,7 @@ final class StoredDataIT {
                     .as("after the retries")
                     .containsExactlyElementsOf(state);
 
-            upgrade(cluster, directory, state, set.equals("killed"));
+            upgrade(cluster, directory, state, set.equals("killed") && release.equals(Release.first()));
 
             for (String key : StoredData.keyOnEachShard(client, "filler")) {
                 long revision =
