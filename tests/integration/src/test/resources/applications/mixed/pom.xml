@@ -6,7 +6,7 @@
     <version>1</version>
   </parent>
   <artifactId>mixed</artifactId>
-  <description>An application whose build mixes two releases of gRPC.</description>
+  <description>An application whose build mixes two releases of gRPC, and gets the protobuf of the older one.</description>
 
   <dependencies>
     <dependency>

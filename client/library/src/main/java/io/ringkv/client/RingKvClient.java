@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.client.wiring.LibraryVersions;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
 import java.util.Arrays;
@@ -39,6 +40,7 @@ public interface RingKvClient extends AutoCloseable {
      * @throws io.ringkv.common.error.RingKvException if an option is invalid
      */
     static RingKvClient connect(ClientOptions options) {
+        LibraryVersions.check();
         return new ClusterClient(ClientCore.start(options));
     }
 

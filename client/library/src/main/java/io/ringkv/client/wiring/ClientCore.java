@@ -90,7 +90,6 @@ public final class ClientCore {
 
     /** Puts a client together and starts it. */
     public static ClientCore start(ClientOptions options) {
-        LibraryVersions.warnIfMixed();
         SecureRandom secure = new SecureRandom();
         ClientId client = new ClientId(secure.nextLong() | 1, secure.nextLong());
         RandomGenerator random = new SplittableRandom(secure.nextLong());

@@ -1,5 +1,8 @@
 package io.ringkv.client.wiring;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.Consistency;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -9,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns if an application's build has mixed the jars of different releases of gRPC or Netty. Some mixtures work; the
- * others fail deep inside these libraries, with errors that do not name the cause.
+ * Checks the libraries that an application's build has chosen. An older protobuf, and some mixtures of releases of gRPC or
+ * Netty, fail deep inside these libraries, with errors that do not name the cause.
  */
-final class LibraryVersions {
+public final class LibraryVersions {
 
     private static final Logger log = LoggerFactory.getLogger(LibraryVersions.class);
 
@@ -27,11 +30,25 @@ final class LibraryVersions {
 
     private LibraryVersions() {}
 
-    /** Logs at most once per process and library. */
-    static void warnIfMixed() {
+    /**
+     * Warns of a mixture, at most once per process and library. Call it before any generated class is initialized.
+     *
+     * @throws RingKvException {@code UNSUPPORTED_LIBRARY} if protobuf is too old
+     */
+    public static void check() {
         if (!CHECKED.getAndSet(true)) {
             warnIfMixed("gRPC", GRPC, "io.grpc:grpc-bom");
             warnIfMixed("Netty", NETTY, "io.netty:netty-bom");
+        }
+        try {
+            // Generated code checks protobuf's version when it is initialized.
+            Consistency[] unused = Consistency.values();
+        } catch (LinkageError e) {
+            throw RingKvException.builder(ErrorCode.UNSUPPORTED_LIBRARY)
+                    .sentence("The application's protobuf-java is older than the one that ringkv-client needs")
+                    .advice("Depend on ringkv-client-shaded instead, or upgrade protobuf-java")
+                    .cause(e)
+                    .build();
         }
     }
 

@@ -94,9 +94,10 @@ final class ApplicationsIT {
     @Test
     void theClientNamesMixedVersionsAndTheWayOut(EmbeddedCluster cluster) throws IOException {
         try (CommandRun run = start(classPath("mixed"), "OnlyConnect", cluster)) {
-            run.exitCode();
-
-            assertThat(run.err()).contains("event=mixed-library-versions library=gRPC versions=1.64,", "grpc-bom");
+            assertThat(run.exitCode()).isNotZero();
+            assertThat(run.err())
+                    .contains("event=mixed-library-versions library=gRPC versions=1.64,", "grpc-bom")
+                    .contains("UNSUPPORTED_LIBRARY", "protobuf-java is older", "Depend on ringkv-client-shaded");
         }
     }
 
