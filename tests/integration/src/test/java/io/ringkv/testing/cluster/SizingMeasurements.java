@@ -33,8 +33,8 @@ final class SizingMeasurements {
         Path root = Files.createTempDirectory("ringkv-sizing");
         try {
             measureData(root.resolve("large"), 65_536, 128);
-            measureData(root.resolve("medium"), 1_024, 128);
-            measureData(root.resolve("small"), 100, 48);
+            measureData(root.resolve("medium"), 1_024, 64);
+            measureData(root.resolve("small"), 100, 16);
             double[] one = measureEmpty(root.resolve("one"), 1);
             double[] many = measureEmpty(root.resolve("many"), 1 + MORE_SHARDS);
             String[] names = {"MiB of disk", "MiB of heap", "MiB of direct memory", "threads"};
