@@ -1,17 +1,19 @@
 package io.ringkv.common.text;
 
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Parses and formats durations as a whole number and a unit: {@code 200us}, {@code 300ms}, {@code 5s}, {@code 10m},
+ * Parses and formats durations as numbers with units: {@code 200us}, {@code 300ms}, {@code 1.5s}, {@code 1m30s},
  * {@code 1h}, {@code 2d}.
  */
 public final class DurationText {
 
-    private static final Pattern TEXT = Pattern.compile("(\\d{1,18})\\s*([a-z]{1,2})");
+    private static final Pattern PART = Pattern.compile("(\\d{1,19}(?:\\.\\d{0,18})?|\\.\\d{1,18})\\s*(\\p{L}+)\\s*");
 
     /** From the largest to the smallest, which divides every duration. */
     private static final List<Unit> UNITS = List.of(
@@ -33,31 +35,38 @@ public final class DurationText {
     private DurationText() {}
 
     /**
-     * Reads a duration, or 0 without a unit.
+     * Reads a duration, or 0 without a unit. The units of several parts must descend, so that {@code 1m30m} is reported
+     * as the mistake it is. A fraction of a nanosecond is rounded up, so that only zero reads as zero.
      *
      * @throws IllegalArgumentException if the text has another form or is longer than 292 years
      */
     public static Duration parse(String text) {
-        if (text.equals("0")) {
+        String stripped = text.strip();
+        if (stripped.equals("0")) {
             return Duration.ZERO;
         }
-        Matcher matcher = TEXT.matcher(text);
-        if (matcher.matches()) {
-            long number = Long.parseLong(matcher.group(1));
-            for (Unit unit : UNITS) {
-                if (unit.name.equals(matcher.group(2))) {
-                    return times(number, unit);
-                }
+        Matcher part = PART.matcher(stripped);
+        BigDecimal nanos = BigDecimal.ZERO;
+        int previous = -1;
+        do {
+            int unit = part.lookingAt() ? indexOfUnit(part.group(2)) : -1;
+            if (unit <= previous) {
+                throw new IllegalArgumentException("\"" + text + "\" is not a duration such as 300ms, 1.5s or 1m30s");
             }
+            nanos = nanos.add(new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(UNITS.get(unit).nanos)));
+            previous = unit;
+            part.region(part.end(), stripped.length());
+        } while (part.regionStart() < stripped.length());
+        if (nanos.compareTo(BigDecimal.valueOf(Long.MAX_VALUE)) > 0) {
+            throw new IllegalArgumentException("\"" + text + "\" is longer than 292 years");
         }
-        throw new IllegalArgumentException("\"" + text + "\" is not a duration such as 300ms, 5s or 10m");
+        return Duration.ofNanos(nanos.setScale(0, RoundingMode.CEILING).longValueExact());
     }
 
-    private static Duration times(long number, Unit unit) {
-        if (number > Long.MAX_VALUE / unit.nanos) {
-            throw new IllegalArgumentException("\"" + number + unit.name + "\" is longer than 292 years");
-        }
-        return Duration.ofNanos(number * unit.nanos);
+    /** The position in {@link #UNITS}, or -1. Go writes microseconds with the micro sign or the Greek mu. */
+    private static int indexOfUnit(String name) {
+        String ascii = name.replace('\u00b5', 'u').replace('\u03bc', 'u');
+        return UNITS.stream().map(Unit::name).toList().indexOf(ascii);
     }
 
     /**

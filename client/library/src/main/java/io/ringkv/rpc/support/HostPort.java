@@ -43,12 +43,12 @@ public record HostPort(String host, int port) {
     }
 
     /**
-     * Parses the text form.
+     * Parses the text form, which may also be written as a URL without a path: {@code http://localhost:7400/}.
      *
      * @throws RingKvException {@code ADDRESS_INVALID}
      */
     public static HostPort parse(String text) {
-        String stripped = text.strip();
+        String stripped = withoutScheme(text);
         int colon = stripped.lastIndexOf(':');
         if (colon < 1) {
             throw invalid(text, "has no port");
@@ -68,6 +68,28 @@ public record HostPort(String host, int port) {
         } catch (IllegalArgumentException e) {
             throw invalid(text, "has an invalid part: " + e.getMessage());
         }
+    }
+
+    private static String withoutScheme(String text) {
+        String stripped = text.strip();
+        int end = stripped.indexOf("://");
+        if (end < 0) {
+            return stripped;
+        }
+        String scheme = stripped.substring(0, end);
+        if (scheme.equalsIgnoreCase("https")) {
+            // Dropping the scheme would send in plain text what the user expects to be encrypted.
+            throw invalid(text, "asks for TLS, which RingKV does not support");
+        }
+        if (!scheme.equalsIgnoreCase("http")) {
+            throw invalid(text, "has a scheme other than http");
+        }
+        String address = stripped.substring(end + "://".length());
+        int slash = address.indexOf('/');
+        if (slash >= 0 && slash < address.length() - 1) {
+            throw invalid(text, "has a path");
+        }
+        return slash < 0 ? address : address.substring(0, slash);
     }
 
     /** Parses the text form; null if it is not valid. */

@@ -17,6 +17,8 @@ final class HostPortTest {
         "localhost:7400, localhost, 7400",
         "' 10.0.0.1:0 ', 10.0.0.1, 0",
         "[::1]:65535, ::1, 65535",
+        "http://localhost:7400, localhost, 7400",
+        "HTTP://[::1]:7400/, ::1, 7400",
         "a-b.example:1, a-b.example, 1"
     })
     void readsWhatPeopleWrite(String text, String host, int port) {
@@ -37,7 +39,11 @@ final class HostPortTest {
                 "localhost:-1",
                 "h:65536",
                 "::1:7400",
-                "http://h:1",
+                "http://h",
+                "http://h:1/v1",
+                "http://user@h:1",
+                "https://h:1",
+                "redis://h:1",
                 "h h:1",
                 "h:123456",
                 "[]:1",

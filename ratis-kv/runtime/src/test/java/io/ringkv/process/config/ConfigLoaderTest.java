@@ -152,7 +152,7 @@ class ConfigLoaderTest {
                 () -> new ConfigLoader(SETTINGS).file(file).load(),
                 ErrorCode.INVALID_CONFIG_VALUE,
                 "INVALID_CONFIG_VALUE: raft.election-timeout cannot be \"5 parsecs\" (from file " + file
-                        + " line 2). \"5 parsecs\" is not a duration such as 300ms, 5s or 10m."
+                        + " line 2). \"5 parsecs\" is not a duration such as 300ms, 1.5s or 1m30s."
                         + " Expected: a duration such as 300ms or 5s, 10ms to 1m.");
         refused(
                 () -> new ConfigLoader(SETTINGS)

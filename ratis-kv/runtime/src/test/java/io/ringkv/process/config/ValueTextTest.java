@@ -53,17 +53,24 @@ class ValueTextTest {
         "1h, PT1H",
         "2d, PT48H",
         "106751d, PT2562024H",
+        "1.5s, PT1.5S",
+        ".25h, PT15M",
+        "1m30s, PT1M30S",
+        "1h0m0.5s, PT1H0.5S",
+        "' 1d 2h ', PT26H",
+        "2\u00b5s, PT0.000002S",
+        "0.1ns, PT0.000000001S",
     })
     void readsDurations(String text, Duration duration) {
         assertThat(DurationText.parse(text)).isEqualTo(duration);
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "5", "s", "5 sec", "5S", "-1s", "1.5s", "5w", "1m30s"})
+    @ValueSource(strings = {"", "5", "s", "5 sec", "5S", "-1s", "1,5s", "1.5", ".s", "5w", "1m30", "1m30m", "30s1m"})
     void refusesOtherDurations(String text) {
         assertThatThrownBy(() -> DurationText.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)
-                .hasMessage("\"" + text + "\" is not a duration such as 300ms, 5s or 10m");
+                .hasMessage("\"" + text + "\" is not a duration such as 300ms, 1.5s or 1m30s");
     }
 
     @Test
