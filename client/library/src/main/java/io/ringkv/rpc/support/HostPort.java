@@ -28,7 +28,7 @@ public record HostPort(String host, int port) {
         if (host.indexOf('_') >= 0) {
             throw new IllegalArgumentException("host: \"" + host + "\" (expected: a name without underscore)");
         }
-        if (host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || c == '/' || c == '[' || c == ']')) {
+        if (host.isEmpty() || host.chars().anyMatch(c -> c <= ' ' || "/[]@?#".indexOf(c) >= 0)) {
             throw new IllegalArgumentException("host: \"" + host + "\" (expected: a name or an address)");
         }
         if (port < 0 || port > MAX_PORT) {
