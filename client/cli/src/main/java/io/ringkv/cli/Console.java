@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The output of a command: data goes to standard output in the requested format, and messages go to standard error. If
- * data cannot be written, the command ends with an {@link OutputFailure}. Used by one thread.
+ * data cannot be written, the command ends with an {@link OutputFailure}. If the reader has closed the pipe, further
+ * data is dropped instead, so that the command still reaches its exit code. Used by one thread.
  */
 public final class Console {
     /** Schema version of all JSON documents. Within a version, fields are only added. */
@@ -24,6 +25,7 @@ public final class Console {
     private final OutputOptions options;
     private final boolean colored;
     private final boolean toPipe;
+    private @Nullable OutputFailure closedPipe;
 
     Console(CliContext context, OutputOptions options) {
         this.out = context.out();
@@ -99,24 +101,46 @@ public final class Console {
     }
 
     private void bytes(byte[] data, int offset, int length) {
+        if (closedPipe != null) {
+            return;
+        }
         try {
             out.write(data, offset, length);
         } catch (IOException e) {
-            throw new OutputFailure(e, toPipe);
+            failed(e);
         }
     }
 
-    /** Standard output as a stream, for bulk data. The caller must buffer it. */
+    private void failed(IOException cause) {
+        OutputFailure failure = new OutputFailure(cause, toPipe);
+        if (!failure.closedPipe()) {
+            throw failure;
+        }
+        closedPipe = failure;
+    }
+
+    /** Whether the reader has closed the pipe. A command whose output has no bound should then stop. */
+    public boolean readerGone() {
+        return closedPipe != null;
+    }
+
+    /**
+     * Standard output as a stream, for bulk data. The caller must buffer it. A write throws {@link OutputFailure} for a
+     * closed pipe too; unless the command catches it, it ends with exit code 0.
+     */
     public OutputStream stream() {
         return new OutputStream() {
             @Override
             public void write(int b) {
-                bytes(new byte[] {(byte) b});
+                write(new byte[] {(byte) b}, 0, 1);
             }
 
             @Override
             public void write(byte[] data, int offset, int length) {
                 bytes(data, offset, length);
+                if (closedPipe != null) {
+                    throw closedPipe;
+                }
             }
         };
     }
@@ -145,7 +169,7 @@ public final class Console {
         try {
             out.flush();
         } catch (IOException e) {
-            throw new OutputFailure(e, toPipe);
+            failed(e);
         }
     }
 

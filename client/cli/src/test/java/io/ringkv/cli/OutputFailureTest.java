@@ -3,6 +3,8 @@ package io.ringkv.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Map;
@@ -37,11 +39,27 @@ final class OutputFailureTest {
         }
     }
 
-    /**
-     * `scan
-     *
-     * <p>head` must not be reported as a disk failure where system messages are not in English.
-     */
+    @Test
+    void aClosedPipeChangesNoExitCode() {
+        client.put(Bytes.utf8("a"), Bytes.utf8("b")).join();
+        Map<String, Integer> expected =
+                Map.of("status", 8, "status -o json", 8, "del x", 3, "mget x y", 3, "cas a c --if-absent -o json", 4);
+
+        expected.forEach((command, exitCode) -> assertThat(
+                        run(CLOSED, command.split(" ", -1)).exitCode())
+                .as(command)
+                .isEqualTo(exitCode));
+    }
+
+    @Test
+    void aClosedPipeEndsAScanBeforeItsNextPage() {
+        client.put(Bytes.utf8("a"), Bytes.utf8("b")).join();
+        client.scanFailure = new RingKvException(ErrorCode.UNAVAILABLE, "The second page was requested");
+
+        assertThat(run(CLOSED, "scan").exitCode()).isZero();
+    }
+
+    /** A closed pipe must not be reported as a disk failure where system messages are not in English. */
     @Test
     void aClosedPipeEndsQuietlyInAnyLanguage() {
         client.put(Bytes.utf8("a"), Bytes.utf8("b")).join();

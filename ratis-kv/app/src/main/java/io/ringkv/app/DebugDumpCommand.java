@@ -1,5 +1,6 @@
 package io.ringkv.app;
 
+import io.ringkv.cli.OutputFailure;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.transfer.ExportOutput;
@@ -116,7 +117,13 @@ final class DebugDumpCommand extends RingKvTask {
             Runtime.getRuntime().addShutdownHook(cleanUp);
             try {
                 boolean isComplete = read(dump, server, replicas, console);
-                output.write(sink -> merge(dump, sink, console), context(), console);
+                try {
+                    output.write(sink -> merge(dump, sink, console), context(), console);
+                } catch (OutputFailure e) {
+                    if (!console.readerGone()) {
+                        throw e;
+                    }
+                }
                 return isComplete ? 0 : ExitCode.UNHEALTHY.value();
             } finally {
                 Runtime.getRuntime().removeShutdownHook(cleanUp);

@@ -77,7 +77,7 @@ public final class ScanCommand extends ReadCommand {
                 return 0;
             }
             long printed = 0;
-            while (scan.hasNext()) {
+            while (!console.readerGone() && scan.hasNext()) {
                 KeyValue entry = scan.next();
                 if (table && limit == null && printed == most) {
                     console.say("... more keys follow (use --limit N, or --limit 0 for all)");
