@@ -1,5 +1,7 @@
 package io.ringkv.cli;
 
+import java.nio.ByteBuffer;
+import io.ringkv.cli.output.TerminalText;
 import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.cli.output.Table;
@@ -14,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The output of a command: data goes to standard output in the requested format, and messages go to standard error. If
  * data cannot be written, the command ends with an {@link OutputFailure}. If the reader has closed the pipe, further
- * data is dropped instead, so that the command still reaches its exit code. Used by one thread.
+ * data is dropped instead, so that the command still reaches its exit code. Control characters are escaped in
+ * messages, and in data that goes to a terminal. Used by one thread.
  */
 public final class Console {
     /** Schema version of all JSON documents. Within a version, fields are only added. */
@@ -23,6 +26,7 @@ public final class Console {
     private final OutputStream out;
     private final OutputStream err;
     private final OutputOptions options;
+    private final boolean terminal;
     private final boolean colored;
     private final boolean toPipe;
     private @Nullable OutputFailure closedPipe;
@@ -32,7 +36,8 @@ public final class Console {
         this.err = context.err();
         this.options = options;
         this.toPipe = context.environment().containsKey("RINGKV_OUT_PIPE");
-        this.colored = context.outTerminal()
+        this.terminal = context.outTerminal();
+        this.colored = terminal
                 && !options.noColor()
                 && context.environment().getOrDefault("NO_COLOR", "").isEmpty();
     }
@@ -92,15 +97,28 @@ public final class Console {
 
     /** Prints a line of data. */
     public void line(String text) {
-        bytes((text + "\n").getBytes(StandardCharsets.UTF_8));
+        writeText((terminal ? escape(text) : text) + "\n");
     }
 
-    /** Prints bytes as they are. */
+    /** Prints bytes as they are, except to a terminal. */
     public void bytes(byte[] data) {
-        bytes(data, 0, data.length);
+        if (terminal) {
+            writeText(TerminalText.escape(ByteBuffer.wrap(data)));
+        } else {
+            writeData(data, 0, data.length);
+        }
     }
 
-    private void bytes(byte[] data, int offset, int length) {
+    private String escape(String line) {
+        return colored ? TerminalText.escapeExceptColors(line) : TerminalText.escape(line);
+    }
+
+    private void writeText(String text) {
+        byte[] data = text.getBytes(StandardCharsets.UTF_8);
+        writeData(data, 0, data.length);
+    }
+
+    private void writeData(byte[] data, int offset, int length) {
         if (closedPipe != null) {
             return;
         }
@@ -137,7 +155,13 @@ public final class Console {
 
             @Override
             public void write(byte[] data, int offset, int length) {
-                bytes(data, offset, length);
+                if (terminal) {
+                    // The lines of CSV end with a carriage return.
+                    String latin = new String(data, offset, length, StandardCharsets.ISO_8859_1);
+                    bytes(latin.replace("\r\n", "\n").getBytes(StandardCharsets.ISO_8859_1));
+                } else {
+                    writeData(data, offset, length);
+                }
                 if (closedPipe != null) {
                     throw closedPipe;
                 }
@@ -148,13 +172,13 @@ public final class Console {
     /** Prints a message to standard error, unless {@code --quiet} is set. */
     public void say(String text) {
         if (!quiet()) {
-            warn(text);
+            writeError(escape(text) + "\n");
         }
     }
 
     /** Prints a message to standard error, even with {@code --quiet}. */
     public void warn(String text) {
-        writeError(text + "\n");
+        writeError(TerminalText.escape(text) + "\n");
     }
 
     /** Draws on standard error, without a line end; not with {@code --quiet}. */

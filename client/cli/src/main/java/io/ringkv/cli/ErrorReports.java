@@ -1,5 +1,7 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.output.TerminalText;
+import java.io.StringWriter;
 import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.common.error.ErrorCode;
@@ -36,7 +38,9 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         RingKvException failure = describe(cause);
         report(failure, jsonWanted(arguments), err);
         if (arguments.expandedArgs().contains("-v") || arguments.expandedArgs().contains("--verbose")) {
-            thrown.printStackTrace(err);
+            StringWriter trace = new StringWriter();
+            thrown.printStackTrace(new PrintWriter(trace));
+            err.print(TerminalText.escape(trace.toString()));
         }
         err.flush();
         return failure.code().exitCode().value();
@@ -102,7 +106,7 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
 
     private static void report(RingKvException failure, boolean json, PrintWriter err) {
         if (!json) {
-            err.println(failure.getMessage());
+            err.println(TerminalText.escape(String.valueOf(failure.getMessage())));
             return;
         }
         Map<String, @Nullable Object> error = new LinkedHashMap<>();
@@ -118,7 +122,7 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         }
         Map<String, @Nullable Object> document = Console.document();
         document.put("error", error);
-        err.println(JsonTree.compact(document));
+        err.println(TerminalText.escape(JsonTree.compact(document)));
     }
 
     private static Throwable unwrap(Throwable thrown) {

@@ -1,5 +1,6 @@
 package io.ringkv.cli;
 
+import java.io.InputStream;
 import io.ringkv.client.RingKvClient;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -27,6 +28,16 @@ public record CommandRun(int exitCode, byte[] outBytes, String err) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         CommandRun run = writingTo(out, client, Map.of(), input, arguments);
         return new CommandRun(run.exitCode(), out.toByteArray(), run.err());
+    }
+
+    /** Runs a command whose standard output is a terminal. */
+    static CommandRun onTerminal(RingKvClient client, String... arguments) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        CliContext context =
+                new CliContext(InputStream.nullInputStream(), out, err, Map.of(), true, true, options -> client, false);
+        int exitCode = Main.commandLine(context).execute(arguments);
+        return new CommandRun(exitCode, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
     }
 
     /** As {@link #withInput}, with a standard output of the test's own, which the result does not hold. */

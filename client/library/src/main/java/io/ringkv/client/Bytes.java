@@ -141,15 +141,15 @@ public final class Bytes implements Comparable<Bytes> {
         return Arrays.hashCode(array);
     }
 
-    /** Returns the text if it is short and printable ASCII; otherwise the first bytes in hexadecimal, and the size. */
+    /**
+     * Returns the text if it is short, valid UTF-8 and free of control characters; otherwise the first bytes in
+     * hexadecimal, and the size.
+     */
     @Override
     public String toString() {
-        boolean printable = array.length <= PRINTED_BYTES;
-        for (int i = 0; printable && i < array.length; i++) {
-            printable = array[i] >= ' ' && array[i] <= '~';
-        }
-        if (printable) {
-            return toUtf8();
+        Optional<String> text = array.length <= PRINTED_BYTES ? asUtf8() : Optional.empty();
+        if (text.isPresent() && text.get().chars().noneMatch(Character::isISOControl)) {
+            return text.get();
         }
         int shown = Math.min(array.length, PRINTED_BYTES / 2);
         return "0x" + HexFormat.of().formatHex(array, 0, shown) + (shown < array.length ? "..." : "") + " ("

@@ -50,6 +50,8 @@ final class BytesTest {
     @Test
     void printsShortTextAsItIsAndTheRestInHexadecimal() {
         assertThat(Bytes.utf8("user:1")).hasToString("user:1");
+        assertThat(Bytes.utf8("gr\u00f6\u00dfe")).hasToString("gr\u00f6\u00dfe");
+        assertThat(Bytes.utf8("\u009b")).hasToString("0xc29b (2 bytes)");
         assertThat(Bytes.wrap(new byte[] {0, 1})).hasToString("0x0001 (2 bytes)");
         assertThat(Bytes.wrap(new byte[100]).toString()).contains("...").contains("100 bytes");
     }

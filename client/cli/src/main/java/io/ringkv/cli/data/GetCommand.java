@@ -1,5 +1,6 @@
 package io.ringkv.cli.data;
 
+import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.client.Bytes;
@@ -39,7 +40,7 @@ public final class GetCommand extends ReadCommand {
         }
         KeyValue entry = result.entry()
                 .orElseThrow(() ->
-                        new RingKvException(ErrorCode.KEY_NOT_FOUND, "The key \"" + keyBytes + "\" does not exist"));
+                        new RingKvException(ErrorCode.KEY_NOT_FOUND, "The key \"" + ByteText.visible(keyBytes) + "\" does not exist"));
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.putAll(describe(entry, true));
