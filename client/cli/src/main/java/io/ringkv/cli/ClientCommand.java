@@ -14,8 +14,11 @@ public abstract class ClientCommand extends RingKvTask {
     @Mixin
     private final ConnectionOptions connectionOptions = new ConnectionOptions();
 
+    private Profile profile = Profile.NONE;
+
     @Override
     protected final int run(Console console) throws Exception {
+        profile = connectionOptions.profile(context().environment());
         RingKvClient client = context().connector().apply(clientOptions().build());
         if (context().keepClient()) {
             return run(client, console);
@@ -30,7 +33,11 @@ public abstract class ClientCommand extends RingKvTask {
 
     /** Timeout of one operation. */
     protected final Duration timeout() {
-        return connectionOptions.timeout(defaultTimeout());
+        Duration own = defaultTimeout();
+        Duration saved = profile.timeout();
+        // A profile's timeout is meant for single operations, and must not cut a long wait short.
+        return connectionOptions.timeout(
+                saved != null && (own.equals(DEFAULT_TIMEOUT) || saved.compareTo(own) > 0) ? saved : own);
     }
 
     /** The timeout to use without {@code --timeout}. */

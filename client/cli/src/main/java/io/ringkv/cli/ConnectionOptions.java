@@ -9,30 +9,48 @@ import picocli.CommandLine.Option;
 /** The options that tell a command how to reach the cluster. */
 public final class ConnectionOptions {
     public static final String ENDPOINTS_VARIABLE = "RINGKV_ENDPOINTS";
+    public static final String PROFILE_VARIABLE = "RINGKV_PROFILE";
 
     @Option(
             names = "--endpoints",
             order = HelpLayout.ORDER_CONNECTION,
             paramLabel = "HOST:PORT,...",
             description = "Addresses of servers or managers of the cluster; one reachable address is enough. Default: "
-                    + ENDPOINTS_VARIABLE + " if set, otherwise ports 7400, 7410 and 7420 on this machine.")
+                    + ENDPOINTS_VARIABLE + ", the profile's, or ports 7400, 7410 and 7420 on this machine.")
     private String endpoints = "";
+
+    @Option(
+            names = "--profile",
+            order = HelpLayout.ORDER_CONNECTION,
+            paramLabel = "NAME",
+            description = "Take endpoints and timeout from ~/.config/ringkv/profiles/NAME.conf. Default: "
+                    + PROFILE_VARIABLE + ", or the profile named default.")
+    private String profile = "";
 
     @Option(
             names = "--timeout",
             order = HelpLayout.ORDER_CONNECTION,
             paramLabel = "TIME",
-            description = "Timeout of one operation, such as 500ms, 5s or 2m. Default: 5s; longer for commands "
+            description = "Timeout of one operation, such as 500ms, 1.5s or 1m30s. Default: 5s; longer for commands "
                     + "that wait or transfer a lot of data.")
     private @Nullable Duration timeout;
 
-    /** Returns the endpoints from the flag, from the environment or the defaults, in that order of precedence. */
+    /** Returns the endpoints: a flag takes precedence over a variable, and endpoints over a profile. */
     public String endpoints(Map<String, String> environment) {
         if (!endpoints.isBlank()) {
             return endpoints;
         }
         String variable = environment.getOrDefault(ENDPOINTS_VARIABLE, "");
-        return variable.isBlank() ? ClientOptions.DEFAULT_ENDPOINTS : variable;
+        if (profile.isEmpty() && !variable.isBlank()) {
+            return variable;
+        }
+        String saved = profile(environment).endpoints();
+        return saved.isEmpty() ? ClientOptions.DEFAULT_ENDPOINTS : saved;
+    }
+
+    /** Reads the selected profile. */
+    Profile profile(Map<String, String> environment) {
+        return Profile.read(profile.isEmpty() ? environment.getOrDefault(PROFILE_VARIABLE, "") : profile, environment);
     }
 
     /** Returns the value of {@code --timeout}, or the given default if the flag is absent. */

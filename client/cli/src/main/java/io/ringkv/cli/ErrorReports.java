@@ -1,20 +1,20 @@
 package io.ringkv.cli;
 
-import io.ringkv.cli.output.TerminalText;
-import java.io.StringWriter;
 import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
+import io.ringkv.cli.output.TerminalText;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.NearestName;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.IExecutionExceptionHandler;
@@ -53,8 +53,7 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         if (thrown instanceof MissingCommandException) {
             command.usage(err);
         } else {
-            boolean json =
-                    List.of(arguments).contains("json") || List.of(arguments).contains("jsonl");
+            boolean json = Stream.of(arguments).anyMatch(word -> word.matches("(?i)(-[qv]*o=?|--output=)?jsonl?"));
             report(describe(thrown, command), json, err);
         }
         err.flush();

@@ -1,5 +1,6 @@
 package io.ringkv.cli;
 
+import picocli.CommandLine.Mixin;
 import io.ringkv.cli.admin.ApplyCommand;
 import io.ringkv.cli.compact.CompactCommand;
 import io.ringkv.cli.data.BatchCommand;
@@ -27,6 +28,7 @@ import picocli.CommandLine.Spec;
         name = "ringkv",
         description = "Use, administer or run a RingKV cluster.",
         synopsisSubcommandLabel = "COMMAND",
+        preprocessor = GlobalOptions.class,
         versionProvider = VersionCommand.Provider.class,
         subcommands = {
             PutCommand.class,
@@ -53,7 +55,7 @@ import picocli.CommandLine.Spec;
             "",
             "Examples:",
             "  ringkv dev --exec \"put hello world; get hello; status\"",
-            "  ringkv put hello world --endpoints 127.0.0.1:7400",
+            "  ringkv --endpoints 127.0.0.1:7400 put hello world",
             "  ringkv status",
             "  ringkv COMMAND --help"
         })
@@ -62,8 +64,17 @@ final class RingKvCommand implements Runnable {
     @SuppressWarnings("NullAway.Init") // set by Picocli before run()
     private CommandSpec spec;
 
+    @Mixin
+    @SuppressWarnings("unused") // GlobalOptions passes them on to the command
+    private final ConnectionOptions connectionOptions = new ConnectionOptions();
+
+    @Mixin
+    @SuppressWarnings("unused") // likewise
+    private final OutputOptions outputOptions = new OutputOptions();
+
     @Option(
             names = {"-h", "--help"},
+            order = HelpLayout.ORDER_HELP,
             usageHelp = true,
             description = "Show this help.")
     @SuppressWarnings("unused") // Picocli acts on it
@@ -71,6 +82,7 @@ final class RingKvCommand implements Runnable {
 
     @Option(
             names = {"-V", "--version"},
+            order = HelpLayout.ORDER_HELP + 1,
             versionHelp = true,
             description = "Print the version.")
     @SuppressWarnings("unused") // Picocli acts on it

@@ -51,6 +51,7 @@ public abstract class ProcessCommand extends RingKvTask {
             "RINGKV_TOOLCHAIN_ROOT",
             "RINGKV_LOG_LEVEL",
             "RINGKV_RATIS_LOG_LEVEL",
+            ConnectionOptions.PROFILE_VARIABLE,
             ConnectionOptions.ENDPOINTS_VARIABLE);
 
     @Option(

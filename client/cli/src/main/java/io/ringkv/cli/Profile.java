@@ -1,0 +1,121 @@
+package io.ringkv.cli;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.DurationText;
+import io.ringkv.rpc.support.HostPort;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The connection settings in a file of the user's configuration directory.
+ *
+ * @param endpoints empty if the file sets none
+ */
+record Profile(String endpoints, @Nullable Duration timeout) {
+    static final Profile NONE = new Profile("", null);
+
+    private static final String DEFAULT_NAME = "default";
+    private static final int FILE_BYTES_MAX = 64 * 1024;
+
+    /**
+     * Reads a profile.
+     *
+     * @param name empty for the default profile, which need not exist
+     * @throws RingKvException if the profile is missing or malformed
+     */
+    static Profile read(String name, Map<String, String> environment) {
+        String home = environment.getOrDefault("HOME", "");
+        String base = environment.getOrDefault("XDG_CONFIG_HOME", "");
+        if (base.isEmpty() && home.isEmpty()) {
+            if (name.isEmpty()) {
+                return NONE;
+            }
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "A profile needs the variable HOME or XDG_CONFIG_HOME");
+        }
+        if (name.contains("/")) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "\"" + name + "\" is a path, not the name of a profile");
+        }
+        Path file = (base.isEmpty() ? Path.of(home, ".config") : Path.of(base))
+                .resolve("ringkv/profiles/" + (name.isEmpty() ? DEFAULT_NAME : name) + ".conf");
+        if (!Files.exists(file)) {
+            if (name.isEmpty()) {
+                return NONE;
+            }
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("The profile \"" + name + "\" does not exist")
+                    .advice("Create " + file + " with a line such as: endpoints = host1:7400,host2:7400")
+                    .build();
+        }
+        Profile profile = parse(file, text(file).lines().toList());
+        if (profile.endpoints.isEmpty() && !name.isEmpty() && !name.equals(DEFAULT_NAME)) {
+            // The command would go to some other cluster.
+            throw invalid(file.toString(), "It sets no endpoints");
+        }
+        return profile;
+    }
+
+    private static String text(Path file) {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readNBytes(FILE_BYTES_MAX + 1);
+            if (bytes.length > FILE_BYTES_MAX) {
+                throw invalid(file.toString(), "It is larger than " + FILE_BYTES_MAX + " bytes");
+            }
+            // In UTF-8, only the byte order mark of UTF-16 begins with 0xfe or 0xff.
+            boolean utf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
+            return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8).replace("\ufeff", "");
+        } catch (IOException e) {
+            throw new RingKvException(ErrorCode.CONFIG_FILE_UNREADABLE, "The profile " + file + " cannot be read", e);
+        }
+    }
+
+    private static Profile parse(Path file, List<String> lines) {
+        Pattern assignment = Pattern.compile("([\\w.-]+)\\s*[=:]\\s*([\"']?)(.*)\\2");
+        String endpoints = "";
+        Duration timeout = null;
+        for (int i = 0; i < lines.size(); i++) {
+            String line = lines.get(i).replaceFirst("#.*", "").strip();
+            if (line.isEmpty()) {
+                continue;
+            }
+            String place = file + ", line " + (i + 1) + ",";
+            Matcher setting = assignment.matcher(line);
+            if (!setting.matches()) {
+                throw invalid(place, "The line does not have the form KEY = VALUE");
+            }
+            String value = setting.group(3);
+            try {
+                switch (setting.group(1)) {
+                    case "endpoints" -> {
+                        HostPort.parseList(value);
+                        endpoints = value;
+                    }
+                    case "timeout" -> timeout = DurationText.parse(value);
+                    default -> throw new IllegalArgumentException("The key " + setting.group(1) + " is unknown");
+                }
+            } catch (RingKvException | IllegalArgumentException e) {
+                throw invalid(place, String.valueOf(e.getMessage()));
+            }
+        }
+        return new Profile(endpoints, timeout);
+    }
+
+    private static RingKvException invalid(String place, String problem) {
+        return RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
+                .sentence("The profile " + place + " is invalid")
+                .reason(problem)
+                .advice("A profile has the lines endpoints = HOST:PORT,... and, optionally, timeout = TIME")
+                .build();
+    }
+}
