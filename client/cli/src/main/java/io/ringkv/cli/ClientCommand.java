@@ -1,5 +1,7 @@
 package io.ringkv.cli;
 
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.client.ReadOptions;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.BuildVersion;
@@ -11,6 +13,8 @@ public abstract class ClientCommand extends RingKvTask {
     /** Default timeout of one operation. */
     protected static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(5);
 
+    private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(30);
+
     @Mixin
     private final ConnectionOptions connectionOptions = new ConnectionOptions();
 
@@ -20,12 +24,19 @@ public abstract class ClientCommand extends RingKvTask {
     protected final int run(Console console) throws Exception {
         profile = connectionOptions.profile(context().environment());
         RingKvClient client = context().connector().apply(clientOptions().build());
-        if (context().keepClient()) {
+        try {
+            MemberNames.resolve(spec(), () -> statusForNames(client));
             return run(client, console);
+        } finally {
+            if (!context().keepClient()) {
+                client.close();
+            }
         }
-        try (client) {
-            return run(client, console);
-        }
+    }
+
+    private ClusterStatus statusForNames(RingKvClient client) {
+        Duration timeout = timeout().compareTo(LOOKUP_TIMEOUT) < 0 ? timeout() : LOOKUP_TIMEOUT;
+        return client.blocking().status(ReadOptions.defaults().withTimeout(timeout));
     }
 
     /** Does the work with an open client. */

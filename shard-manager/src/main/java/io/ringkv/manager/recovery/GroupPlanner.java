@@ -196,9 +196,9 @@ final class GroupPlanner {
         List<String> missing = new ArrayList<>();
         for (RegisteredServer server : servers.values()) {
             ServerRecord record = server.record();
-            boolean isNamed = without.contains(record.label())
-                    || without.contains(record.id().toString());
-            unknown.removeAll(List.of(record.label(), record.id().toString()));
+            List<String> names = List.of(record.label(), record.id().toString(), record.clientAddress());
+            boolean isNamed = names.stream().anyMatch(without::contains);
+            unknown.removeAll(names);
             if (server.isPresent() && !survey.ledgers().containsKey(record.id())) {
                 absent.put(
                         record.id(),

@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.AddManager;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
@@ -16,7 +17,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Examples:", "  ringkv manager add m4 --wait", "  ringkv manager add host4:8400 --plan"})
 public final class ManagerAddCommand extends LongChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "MANAGER", description = "Label or id of a standby, or HOST:PORT.")
+    @Parameters(index = "0", paramLabel = MemberNames.MANAGER, description = "Label or id of a standby, or HOST:PORT.")
     private String manager = "";
 
     @Override

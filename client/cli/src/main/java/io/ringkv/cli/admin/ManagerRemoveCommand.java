@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
@@ -21,7 +22,10 @@ import picocli.CommandLine.Parameters;
         })
 public final class ManagerRemoveCommand extends LongChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "MANAGER", description = "Label or id of a member or standby.")
+    @Parameters(
+            index = "0",
+            paramLabel = MemberNames.MANAGER,
+            description = "Label, id or address of a member or standby.")
     private String manager = "";
 
     @Override

@@ -1,19 +1,20 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DrainServer;
 import io.ringkv.rpc.PlanQuestion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv plan drain ID}. */
+/** Implements {@code ringkv plan drain SERVER}. */
 @Command(
         name = "drain",
         description = "Show what draining a server would cost.",
         footer = {"", "Example:", "  ringkv plan drain s4 -o json > plan.json && ringkv apply plan.json"})
 public final class PlanDrainCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     private DrainServer drain() {

@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.RemoveServer;
@@ -7,14 +8,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv plan remove ID}. */
+/** Implements {@code ringkv plan remove SERVER}. */
 @Command(
         name = "remove",
         description = "Show what removing a server would cost, and what would be lost.",
         footer = {"", "Example:", "  ringkv plan remove s4 --force"})
 public final class PlanRemoveCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Option(names = "--force", description = "Plan the removal even if the server holds replicas.")

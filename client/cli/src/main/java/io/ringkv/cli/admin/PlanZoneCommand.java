@@ -1,11 +1,12 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.RezoneServer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv plan zone ID ZONE}. */
+/** Implements {@code ringkv plan zone SERVER ZONE}. */
 @Command(
         name = "zone",
         description = {
@@ -15,7 +16,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv plan zone s4 rack2"})
 public final class PlanZoneCommand extends PlanCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Parameters(index = "1", paramLabel = "ZONE", description = "The zone.")

@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.RecoverShard;
@@ -31,7 +32,7 @@ public final class RecoverApplyCommand extends ChangeCommand {
 
     @Option(
             names = "--from",
-            paramLabel = "ID",
+            paramLabel = MemberNames.SERVER,
             description = "The server whose replica to recover from. Default: the one with the best replica.")
     private String survivor = "";
 

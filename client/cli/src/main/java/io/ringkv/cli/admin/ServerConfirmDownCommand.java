@@ -1,12 +1,13 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ConfirmDown;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv server confirm-down ID}. */
+/** Implements {@code ringkv server confirm-down SERVER}. */
 @Command(
         name = "confirm-down",
         description = "Confirm that an unresponsive server is down. This is needed only when many servers "
@@ -15,7 +16,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv server confirm-down s3"})
 public final class ServerConfirmDownCommand extends ChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Override

@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
@@ -9,7 +10,7 @@ import io.ringkv.rpc.ServerStatus;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv server drain ID}. */
+/** Implements {@code ringkv server drain SERVER}. */
 @Command(
         name = "drain",
         description = {
@@ -20,7 +21,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class ServerDrainCommand extends LongChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     private long replicasAtFirst;

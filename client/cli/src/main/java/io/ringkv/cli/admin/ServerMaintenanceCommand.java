@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.MaintainServer;
@@ -10,7 +11,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv server maintenance ID on|off}. */
+/** Implements {@code ringkv server maintenance SERVER on|off}. */
 @Command(
         name = "maintenance",
         description = "Start or end maintenance of a server. Its leaderships move to other servers, and its "
@@ -30,7 +31,7 @@ public final class ServerMaintenanceCommand extends PlannedChangeCommand {
         }
     }
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Parameters(index = "1", paramLabel = "on|off", description = "Start or end maintenance.")

@@ -1,5 +1,6 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.PlanQuestion;
@@ -8,7 +9,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv server remove ID}. */
+/** Implements {@code ringkv server remove SERVER}. */
 @Command(
         name = "remove",
         description = {
@@ -23,7 +24,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class ServerRemoveCommand extends PlannedChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Option(

@@ -1,12 +1,13 @@
 package io.ringkv.cli.admin;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.DrainServer;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv server undrain ID}. */
+/** Implements {@code ringkv server undrain SERVER}. */
 @Command(
         name = "undrain",
         description = {
@@ -16,7 +17,7 @@ import picocli.CommandLine.Parameters;
         footer = {"", "Example:", "  ringkv server undrain s4"})
 public final class ServerUndrainCommand extends ChangeCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Override

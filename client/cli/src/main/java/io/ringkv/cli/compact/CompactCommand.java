@@ -2,6 +2,7 @@ package io.ringkv.cli.compact;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.MemberNames;
 import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
@@ -36,7 +37,10 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Examples:", "  ringkv compact", "  ringkv compact --server s2 --shard 4"})
 public final class CompactCommand extends ClientCommand {
-    @Option(names = "--server", paramLabel = "ID", description = "Only this server, by label or id. Default: all.")
+    @Option(
+            names = "--server",
+            paramLabel = MemberNames.SERVER,
+            description = "Only this server, by label, id or address. Default: all.")
     private @Nullable String server;
 
     @Option(names = "--shard", paramLabel = "N", description = "Only this shard. Default: all.")

@@ -1,17 +1,18 @@
 package io.ringkv.cli.status;
 
+import io.ringkv.cli.MemberNames;
 import io.ringkv.rpc.ExplainQuestion;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code ringkv explain server ID}. */
+/** Implements {@code ringkv explain server SERVER}. */
 @Command(
         name = "server",
         description = "Show what a server holds, which operations involve it, and what would happen if it failed.",
         footer = {"", "Example:", "  ringkv explain server s4"})
 public final class ExplainServerCommand extends ExplainCommand {
 
-    @Parameters(index = "0", paramLabel = "ID", description = "Label or id of the server.")
+    @Parameters(index = "0", paramLabel = MemberNames.SERVER, description = "Label, id or address of the server.")
     private String server = "";
 
     @Override

@@ -2,6 +2,7 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.MemberNames;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.RingKvClient;
@@ -31,8 +32,8 @@ public final class ServerSuspicionCommand extends ClientCommand {
     @Parameters(
             index = "0",
             arity = "0..1",
-            paramLabel = "ID",
-            description = "Label or id of one server to show. Default: all.")
+            paramLabel = MemberNames.SERVER,
+            description = "Label, id or address of one server to show. Default: all.")
     private String server = "";
 
     @Override
