@@ -1,13 +1,13 @@
 package io.ringkv.cli;
 
-import java.nio.ByteBuffer;
-import io.ringkv.cli.output.TerminalText;
 import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.cli.output.Table;
+import io.ringkv.cli.output.TerminalText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -81,6 +81,10 @@ public final class Console {
             JsonTree.prettyTo(stream(), document);
         } catch (IOException e) {
             throw new OutputFailure(e, toPipe);
+        } catch (OutputFailure e) {
+            if (!readerGone()) {
+                throw e;
+            }
         }
         line("");
     }

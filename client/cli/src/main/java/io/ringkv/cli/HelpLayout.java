@@ -84,7 +84,7 @@ final class HelpLayout {
 
     private static String subject(String command) {
         return switch (command) {
-            case "put", "get", "del", "cas", "incr", "scan", "mget", "batch", "import", "export" -> "Data";
+            case "put", "get", "del", "cas", "incr", "scan", "count", "mget", "batch", "import", "export" -> "Data";
             case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor", "debug" -> "Inspect";
             case "plan", "apply", "op", "recover", "compact" -> "Administer";
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";

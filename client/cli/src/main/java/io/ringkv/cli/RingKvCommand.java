@@ -1,5 +1,6 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.data.CountCommand;
 import picocli.CommandLine.Mixin;
 import io.ringkv.cli.admin.ApplyCommand;
 import io.ringkv.cli.compact.CompactCommand;
@@ -37,6 +38,7 @@ import picocli.CommandLine.Spec;
             CompareAndSetCommand.class,
             IncrementCommand.class,
             ScanCommand.class,
+            CountCommand.class,
             MultiGetCommand.class,
             BatchCommand.class,
             ImportCommand.class,

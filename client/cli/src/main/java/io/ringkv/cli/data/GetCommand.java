@@ -1,7 +1,7 @@
 package io.ringkv.cli.data;
 
-import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Consistency;
@@ -9,29 +9,48 @@ import io.ringkv.client.GetResult;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code ringkv get KEY}. */
 @Command(
         name = "get",
-        description = "Print the value of a key. Exit code 3 if it does not exist.",
+        description = "Print the value of a key, or the keys of a prefix. Exit code 3 if there is none.",
         footer = {
             "",
             "Examples:",
             "  ringkv get greeting",
+            "  ringkv get --prefix user/",
             "  ringkv get logo -o raw > logo.png",
             "  ringkv get greeting -o json --consistency stale"
         })
 public final class GetCommand extends ReadCommand {
-    @Parameters(index = "0", paramLabel = "KEY", description = "The key.")
-    private String key = "";
+    @Parameters(index = "0", arity = "0..1", paramLabel = "KEY", description = "The key.")
+    private @Nullable String key;
+
+    @Mixin
+    private final PrefixOption prefix = new PrefixOption();
+
+    @Mixin
+    private final KeyListing listing = new KeyListing();
 
     @Override
     int read(RingKvClient client, Consistency consistency, Console console) {
+        if (prefix.given()) {
+            long printed = listing.print(client, range(prefix.or(key), "", "", consistency), console);
+            return printed > 0 ? 0 : ExitCode.NOT_FOUND.value();
+        }
+        if (key == null || listing.given()) {
+            throw new ParameterException(
+                    spec().commandLine(),
+                    key == null ? "Missing required parameter: 'KEY'" : "--limit and --keys-only need --prefix");
+        }
         Bytes keyBytes = arguments().bytes(key);
         GetResult result = client.blocking().get(keyBytes, readOptions(consistency));
         String remark = ReadFlags.remark(result.freshness());
@@ -39,8 +58,8 @@ public final class GetCommand extends ReadCommand {
             console.say(remark);
         }
         KeyValue entry = result.entry()
-                .orElseThrow(() ->
-                        new RingKvException(ErrorCode.KEY_NOT_FOUND, "The key \"" + ByteText.visible(keyBytes) + "\" does not exist"));
+                .orElseThrow(() -> new RingKvException(
+                        ErrorCode.KEY_NOT_FOUND, "The key \"" + ByteText.visible(keyBytes) + "\" does not exist"));
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.putAll(describe(entry, true));

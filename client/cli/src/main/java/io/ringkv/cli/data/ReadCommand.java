@@ -7,8 +7,10 @@ import io.ringkv.client.Consistency;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,19 @@ abstract class ReadCommand extends ClientCommand {
 
     final ReadOptions readOptions(Consistency consistency) {
         return ReadOptions.defaults().withConsistency(consistency).withTimeout(timeout());
+    }
+
+    /** An empty argument sets no bound. */
+    final ScanRequest range(String prefix, String start, String end, Consistency consistency) {
+        return new ScanRequest(
+                byteArguments.bytes(start),
+                byteArguments.bytes(end),
+                byteArguments.bytes(prefix),
+                0,
+                false,
+                Limits.MAX_SCAN_PAGE_ENTRIES,
+                consistency,
+                timeout());
     }
 
     final ByteArguments arguments() {

@@ -1,0 +1,34 @@
+package io.ringkv.cli.data;
+
+import io.ringkv.cli.Console;
+import io.ringkv.client.Consistency;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Scan;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+
+/** Implements {@code ringkv count [PREFIX]}. */
+@Command(
+        name = "count",
+        description = "Count the keys of a prefix or range, or all keys. As with scan, the result is not a snapshot.",
+        footer = {"", "Examples:", "  ringkv count", "  ringkv count user/", "  ringkv count --start a --end b"})
+public final class CountCommand extends RangeCommand {
+    @Override
+    int read(RingKvClient client, Consistency consistency, Console console) {
+        long count = 0;
+        try (Scan scan = client.blocking().scan(range(consistency).withKeysOnly(true))) {
+            for (; scan.hasNext(); scan.next()) {
+                count++;
+            }
+        }
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put("count", count);
+            console.document(document);
+        } else {
+            console.line(Long.toString(count));
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,32 @@
+package io.ringkv.cli.data;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The option {@code --prefix}, which takes a value or, as in etcdctl, marks the positional argument as a prefix. */
+public final class PrefixOption {
+    @Option(
+            names = "--prefix",
+            arity = "0..1",
+            paramLabel = "PREFIX",
+            description = "Select the keys with this prefix. Without a value, the argument is the prefix.")
+    private @Nullable String prefix;
+
+    boolean given() {
+        return prefix != null;
+    }
+
+    /** The prefix from the option or from the argument; empty for all keys. */
+    String or(@Nullable String argument) {
+        if (prefix == null || prefix.isEmpty()) {
+            return argument == null ? "" : argument;
+        }
+        if (argument != null) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "Two prefixes are given: \"" + argument + "\" and \"" + prefix + "\"");
+        }
+        return prefix;
+    }
+}
