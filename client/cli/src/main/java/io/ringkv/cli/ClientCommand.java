@@ -1,10 +1,10 @@
 package io.ringkv.cli;
 
-import io.ringkv.rpc.ClusterStatus;
-import io.ringkv.client.ReadOptions;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.BuildVersion;
+import io.ringkv.rpc.ClusterStatus;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
@@ -21,7 +21,7 @@ public abstract class ClientCommand extends RingKvTask {
     private Profile profile = Profile.NONE;
 
     @Override
-    protected final int run(Console console) throws Exception {
+    protected int run(Console console) throws Exception {
         profile = connectionOptions.profile(context().environment());
         RingKvClient client = context().connector().apply(clientOptions().build());
         try {

@@ -86,6 +86,7 @@ final class HelpLayout {
         return switch (command) {
             case "put", "get", "del", "cas", "incr", "scan", "count", "mget", "batch", "import", "export" -> "Data";
             case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor", "debug" -> "Inspect";
+            case "replicas", "handoff" -> "Inspect";
             case "plan", "apply", "op", "recover", "compact" -> "Administer";
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
             default -> "Other";

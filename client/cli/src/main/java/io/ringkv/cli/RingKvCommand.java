@@ -1,5 +1,7 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.replica.HandoffCommand;
+import io.ringkv.cli.replica.ReplicasCommand;
 import io.ringkv.cli.data.CountCommand;
 import picocli.CommandLine.Mixin;
 import io.ringkv.cli.admin.ApplyCommand;
@@ -46,6 +48,8 @@ import picocli.CommandLine.Spec;
             StatusCommand.class,
             KeyRangeCommand.class,
             LocateCommand.class,
+            ReplicasCommand.class,
+            HandoffCommand.class,
             WaitCommand.class,
             DoctorCommand.class,
             ApplyCommand.class,

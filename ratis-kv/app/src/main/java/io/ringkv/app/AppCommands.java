@@ -22,7 +22,7 @@ public final class AppCommands implements CommandProvider {
                 ProcessCommand.withSettingFlags(new ServerCommand()),
                 ProcessCommand.withSettingFlags(new ManagerCommand()).addSubcommand(new ManagerRecoverCommand()),
                 new DevCommand(),
-                CommandGroup.of("debug", "Read the files of a server.", new DebugDumpCommand()),
+                CommandGroup.of("debug", "Read what one server stores.", new DebugDumpCommand()),
                 new CommandLine(new BenchCommand()).addSubcommand(new ServerSweepCommand()),
                 new OverloadCommand(),
                 ProcessCommand.withSettingFlags(new ServersCommand()),

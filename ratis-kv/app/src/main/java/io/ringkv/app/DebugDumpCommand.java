@@ -1,10 +1,13 @@
 package io.ringkv.app;
 
-import io.ringkv.cli.OutputFailure;
+import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
-import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.MemberNames;
+import io.ringkv.cli.OutputFailure;
+import io.ringkv.cli.replica.ServerRecords;
 import io.ringkv.cli.transfer.ExportOutput;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -22,24 +25,32 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements {@code ringkv debug dump --data DIR [FILE]}. */
+/** Implements {@code ringkv debug dump (--server SERVER | --data DIR) [FILE]}. */
 @Command(
         name = "dump",
         description = {
-            "Read the keys and values in the data directory of a stopped server, including its quarantined"
-                    + " replicas, and write them as 'ringkv export' does. The directory is not changed.",
+            "Write the keys and values that one server stores, as 'ringkv export' does.",
+            "--server reads the replicas of a running server, whether they lead or not. --data reads the data"
+                    + " directory of a stopped server, including its quarantined replicas, without changing it.",
             "If replicas disagree about a key, each of its values is written, that of the live replica last."
                     + " A damaged replica is read up to the damage, and the exit code is then 8."
         },
         footer = {
             "",
             "Examples:",
+            "  ringkv debug dump --server s2 --prefix user/",
             "  ringkv debug dump --data /var/lib/ringkv/s1 s1.jsonl",
             "  ringkv debug dump --data /var/lib/ringkv/s1 --replica quarantine --shard 3"
         })
-final class DebugDumpCommand extends RingKvTask {
-    @Option(names = "--data", required = true, paramLabel = "DIR", description = "The server's data directory.")
-    private Path data = Path.of("");
+final class DebugDumpCommand extends ClientCommand {
+    @Option(
+            names = "--server",
+            paramLabel = MemberNames.SERVER,
+            description = "Label, id or address of a running server.")
+    private String running = "";
+
+    @Option(names = "--data", paramLabel = "DIR", description = "The data directory of a stopped server.")
+    private @Nullable Path data;
 
     @Option(names = "--shard", paramLabel = "N", description = "Read only the replicas of this shard.")
     private @Nullable Integer shard;
@@ -61,7 +72,16 @@ final class DebugDumpCommand extends RingKvTask {
     private final ExportOutput output = new ExportOutput();
 
     @Override
-    protected int run(Console console) {
+    protected int run(Console console) throws Exception {
+        if (running.isEmpty() == (data == null) || (data == null && only != null)) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("Give either --server SERVER, or --data DIR with an optional --replica")
+                    .advice("See ringkv debug dump --help")
+                    .build();
+        }
+        if (data == null) {
+            return super.run(console);
+        }
         try (StoppedServer server = StoppedServer.open(data)) {
             checkOutside(server, output.file());
             checkOutside(server, temporary);
@@ -70,6 +90,13 @@ final class DebugDumpCommand extends RingKvTask {
             throw new RingKvException(
                     ErrorCode.DATA_DIRECTORY_UNREADABLE, "The data directory " + data + " cannot be read", e);
         }
+    }
+
+    @Override
+    protected int run(RingKvClient client, Console console) throws IOException {
+        ServerRecords records = new ServerRecords(client.shardMap().join(), running, shard, output.prefix(), timeout());
+        output.write(records, context(), console);
+        return 0;
     }
 
     private static void checkOutside(StoppedServer server, @Nullable Path written) throws IOException {

@@ -24,7 +24,8 @@ public final class ByteArguments {
             description = "Keys and values on the command line are base64-encoded.")
     private boolean base64;
 
-    Bytes bytes(String argument) {
+    /** Decodes a key or value. */
+    public Bytes bytes(String argument) {
         if (!base64) {
             return TextArgument.bytes(argument);
         }

@@ -141,7 +141,7 @@ public final class ClusterView {
     }
 
     /** The default instance if the server is not known. */
-    ServerStatus server(long serverId) {
+    public ServerStatus server(long serverId) {
         return serversById.getOrDefault(serverId, ServerStatus.getDefaultInstance());
     }
 

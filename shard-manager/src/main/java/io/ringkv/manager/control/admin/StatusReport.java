@@ -222,7 +222,9 @@ public final class StatusReport {
             ReplicaReport report = controller.heartbeats().replica(voter, shard);
             boolean hasCaughtUp = controller.catchUp().isDone(voter, shard);
             healthy += controller.isHealthy(voter, shard) ? 1 : 0;
-            status.addReplicas(replica(voter, report, hasCaughtUp));
+            ReplicaStatus.Builder replica = replica(voter, report, hasCaughtUp).toBuilder();
+            controller.catchUp().laggingMillis(voter, shard).ifPresent(replica::setLaggingMillis);
+            status.addReplicas(replica);
         }
         status.setHealthyReplicas(healthy);
         Leader leader = leaderOf(shard, controller);

@@ -5,7 +5,9 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.rpc.ReplicaReport;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +30,7 @@ public final class CatchUpTracker {
     private final long gracePeriodMillis;
     private final Map<ShardId, Progress> progress = new TreeMap<>();
     private long gracePeriodBegan;
+    private long nowMillis;
 
     /**
      * @param gracePeriodMillis how long a replica may lack committed entries; the effective limit is one to two times
@@ -50,7 +53,11 @@ public final class CatchUpTracker {
             of = new Progress(group);
             progress.put(shard.record().id(), of);
         }
+        long leaderReports = of.leaderReports;
         of.reported(server, bootId, report);
+        if (of.leaderReports > leaderReports) {
+            of.noteLag(shard.record().voters(), nowMillis);
+        }
     }
 
     /** Whether the replica has caught up. */
@@ -60,8 +67,16 @@ public final class CatchUpTracker {
         return replica != null && replica.isDone;
     }
 
+    /** For how long the replica has lacked committed entries; empty if it had all at the leader's last report. */
+    public OptionalLong laggingMillis(ServerId server, ManagedShard shard) {
+        Progress of = progress.get(shard.record().id());
+        Long since = of == null || !of.group.equals(shard.record().group()) ? null : of.laggingSince.get(server);
+        return since == null ? OptionalLong.empty() : OptionalLong.of(nowMillis - since);
+    }
+
     /** Advances time. */
     public void tick(long nowMillis) {
+        this.nowMillis = nowMillis;
         if (nowMillis - gracePeriodBegan >= gracePeriodMillis) {
             gracePeriodBegan = nowMillis;
             progress.values().forEach(Progress::endGracePeriod);
@@ -79,6 +94,7 @@ public final class CatchUpTracker {
         private final GroupId group;
         private final Map<ServerId, Replica> replicas = new TreeMap<>();
         private final Map<ServerId, Long> terms = new TreeMap<>();
+        private final Map<ServerId, Long> laggingSince = new TreeMap<>();
         private long leaderTerm;
         private long leaderReports;
         private long committed;
@@ -119,6 +135,21 @@ public final class CatchUpTracker {
                 replicas.values().forEach(this::judge);
             } else {
                 judge(replica);
+            }
+        }
+
+        /** Called after each report of the leader. */
+        void noteLag(List<ServerId> voters, long nowMillis) {
+            laggingSince.keySet().retainAll(voters);
+            for (ServerId voter : voters) {
+                Replica replica = replicas.get(voter);
+                if (replica != null && replica.applied >= committed) {
+                    laggingSince.remove(voter);
+                } else if (replica != null && replica.applied >= committedBefore) {
+                    laggingSince.put(voter, nowMillis); // it lacks only what this report has added
+                } else {
+                    laggingSince.putIfAbsent(voter, nowMillis);
+                }
             }
         }
 

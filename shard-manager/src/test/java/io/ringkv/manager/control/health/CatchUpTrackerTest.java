@@ -133,6 +133,31 @@ class CatchUpTrackerTest {
     }
 
     @Test
+    void measuresLagFromTheFirstReportOfAnEntryThatTheReplicaStillLacks() {
+        follower(1, 100);
+        leader(4, 100);
+        pass(5_000);
+        assertThat(catchUp.laggingMillis(FOLLOWER, shard)).isEmpty();
+
+        leader(4, 200);
+        pass(1_000);
+        follower(1, 200);
+        leader(4, 300);
+        pass(2_000);
+        follower(2, 250);
+        leader(4, 400);
+        pass(500);
+        assertThat(catchUp.laggingMillis(FOLLOWER, shard)).hasValue(2_500);
+        assertThat(catchUp.laggingMillis(Clusters.server(3), shard))
+                .as("has never reported")
+                .hasValue(8_500);
+
+        follower(2, 400);
+        leader(4, 400);
+        assertThat(catchUp.laggingMillis(FOLLOWER, shard)).isEmpty();
+    }
+
+    @Test
     void forgetsShardsThatAreGone() {
         follower(1, 100);
         leader(4, 100);
