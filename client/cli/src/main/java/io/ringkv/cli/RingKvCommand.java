@@ -1,5 +1,6 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.completion.CompletionCommand;
 import io.ringkv.cli.replica.HandoffCommand;
 import io.ringkv.cli.replica.ReplicasCommand;
 import io.ringkv.cli.data.CountCommand;
@@ -54,6 +55,7 @@ import picocli.CommandLine.Spec;
             DoctorCommand.class,
             ApplyCommand.class,
             CompactCommand.class,
+            CompletionCommand.class,
             VersionCommand.class,
             HelpCommand.class
         },
