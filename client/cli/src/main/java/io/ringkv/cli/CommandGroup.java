@@ -22,7 +22,7 @@ public final class CommandGroup implements Runnable {
 
     private CommandGroup() {}
 
-    /** Creates a group of the given commands, for use by a {@link CommandProvider}. */
+    /** Creates a group of the given commands. */
     public static CommandLine of(String name, String description, Object... commands) {
         CommandLine group = new CommandLine(new CommandGroup());
         group.getCommandSpec().name(name).usageMessage().description(description);

@@ -9,8 +9,8 @@ import java.util.List;
  */
 public interface CommandProvider {
     /**
-     * Returns new command objects, each annotated with {@code picocli.CommandLine.Command} or created by
-     * {@link CommandGroup#of}. A name that another provider already uses is a bug and terminates the process.
+     * Returns the commands, each a {@link LazyCommand}, a class annotated with {@code picocli.CommandLine.Command}, or
+     * a new instance of such a class. Their names must be unique.
      */
     List<Object> commands();
 }

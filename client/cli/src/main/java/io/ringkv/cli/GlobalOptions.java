@@ -35,6 +35,19 @@ final class GlobalOptions implements IParameterPreprocessor {
         return false; // Picocli parses them as usual
     }
 
+    /** The first argument that is not a global option; empty if there is none. */
+    static String firstWord(CommandSpec root, List<String> arguments) {
+        int next = 0;
+        while (next < arguments.size()) {
+            Given given = optionAt(root, arguments, next, true);
+            if (given == null) {
+                return arguments.get(next);
+            }
+            next += given.arguments().size();
+        }
+        return "";
+    }
+
     private static List<String> move(CommandSpec root, List<String> arguments) {
         List<String> moved = new ArrayList<>();
         List<Given> options = new ArrayList<>();
@@ -54,7 +67,8 @@ final class GlobalOptions implements IParameterPreprocessor {
             }
         }
         for (Given given : options) {
-            if (!given.beforeCommand() || command.optionsMap().containsKey(given.option().longestName())) {
+            if (!given.beforeCommand()
+                    || command.optionsMap().containsKey(given.option().longestName())) {
                 moved.addAll(given.arguments());
             }
         }

@@ -20,7 +20,7 @@ final class HelpCommand extends RingKvTask {
 
     @Override
     protected int run(Console console) {
-        CommandLine command = spec().root().commandLine();
+        CommandLine command = Main.commandLineFor(context(), words.toArray(String[]::new));
         for (String word : words) {
             CommandLine next = command.getSubcommands().get(word);
             if (next == null) {

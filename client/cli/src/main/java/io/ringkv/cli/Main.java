@@ -1,43 +1,13 @@
 package io.ringkv.cli;
 
-import io.ringkv.cli.admin.ClusterSetCommand;
-import io.ringkv.cli.admin.ClusterUpgradeCommand;
-import io.ringkv.cli.admin.ManagerAddCommand;
-import io.ringkv.cli.admin.ManagerRemoveCommand;
-import io.ringkv.cli.admin.OperationCancelCommand;
-import io.ringkv.cli.admin.OperationsPauseCommand;
-import io.ringkv.cli.admin.OperationsResumeCommand;
-import io.ringkv.cli.admin.PlanDrainCommand;
-import io.ringkv.cli.admin.PlanJoinCommand;
-import io.ringkv.cli.admin.PlanNowCommand;
-import io.ringkv.cli.admin.PlanRemoveCommand;
-import io.ringkv.cli.admin.PlanReplicationCommand;
-import io.ringkv.cli.admin.PlanZoneCommand;
-import io.ringkv.cli.admin.RecoverApplyCommand;
-import io.ringkv.cli.admin.RecoverPlanCommand;
-import io.ringkv.cli.admin.ServerConfirmDownCommand;
-import io.ringkv.cli.admin.ServerDrainCommand;
-import io.ringkv.cli.admin.ServerMaintenanceCommand;
-import io.ringkv.cli.admin.ServerRemoveCommand;
-import io.ringkv.cli.admin.ServerUndrainCommand;
-import io.ringkv.cli.cluster.BootstrapCommand;
-import io.ringkv.cli.doctor.AcknowledgeLossCommand;
-import io.ringkv.cli.ring.RingDiffCommand;
-import io.ringkv.cli.ring.RingHistoryCommand;
-import io.ringkv.cli.ring.RingShowCommand;
-import io.ringkv.cli.status.ExplainServerCommand;
-import io.ringkv.cli.status.ExplainShardCommand;
-import io.ringkv.cli.status.ManagerListCommand;
-import io.ringkv.cli.status.OperationListCommand;
-import io.ringkv.cli.status.OperationShowCommand;
-import io.ringkv.cli.status.ServerListCommand;
-import io.ringkv.cli.status.ServerSuspicionCommand;
-import io.ringkv.cli.status.ShardListCommand;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.security.Security;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.ServiceLoader;
+import java.util.function.Function;
 import picocli.CommandLine;
 
 /** Entry point of {@code ringkv}: collects the commands of all modules on the class path and runs one. */
@@ -47,7 +17,7 @@ public final class Main {
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
         shortenNameCache();
-        System.exit(commandLine(CliContext.ofProcess()).execute(args));
+        System.exit(commandLineFor(CliContext.ofProcess(), args).execute(args));
     }
 
     /**
@@ -63,35 +33,59 @@ public final class Main {
     /** Builds the complete command tree for the given context. */
     public static CommandLine commandLine(CliContext context) {
         CommandLine root = new CommandLine(new RingKvCommand(context));
-        for (CommandProvider provider : ServiceLoader.load(CommandProvider.class)) {
-            provider.commands().forEach(root::addSubcommand);
+        addAll(root, allCommands(), LazyCommand::build);
+        return configure(root, context);
+    }
+
+    /**
+     * Builds only as much of the command tree as these arguments need: the command that they name, or else the outlines
+     * of all commands, for help and suggestions.
+     */
+    public static CommandLine commandLineFor(CliContext context, String... arguments) {
+        CommandLine root = new CommandLine(new RingKvCommand(context));
+        String word = GlobalOptions.firstWord(root.getCommandSpec(), List.of(arguments));
+        for (Class<?> type : Commands.SIMPLE) {
+            LazyCommand command = LazyCommand.of(type);
+            if (command.isCalled(word)) {
+                return configure(root.addSubcommand(command.build()), context);
+            }
         }
-        addToGroup(
-                root,
-                "cluster",
-                "Create a cluster, change its settings or upgrade it.",
-                new BootstrapCommand(),
-                new ClusterSetCommand(),
-                new ClusterUpgradeCommand());
-        addToGroup(
-                root,
-                "server",
-                "Run a KV server, or administer the servers.",
-                new ServerListCommand(),
-                new ServerSuspicionCommand(),
-                new ServerDrainCommand(),
-                new ServerUndrainCommand(),
-                new ServerRemoveCommand(),
-                new ServerMaintenanceCommand(),
-                new ServerConfirmDownCommand());
-        addToGroup(
-                root,
-                "ring",
-                "Show the ring and its history.",
-                new RingShowCommand(),
-                new RingHistoryCommand(),
-                new RingDiffCommand());
-        addAdminGroups(root);
+        List<LazyCommand> all = allCommands();
+        List<LazyCommand> named =
+                all.stream().filter(each -> each.isCalled(word)).toList();
+        if (!named.isEmpty()) {
+            addAll(root, named, LazyCommand::build);
+        } else {
+            // After -h or a mistake, Picocli still enters a command that is named later.
+            List<String> words = List.of(arguments);
+            addAll(root, all, each -> words.stream().anyMatch(each::isCalled) ? each.build() : each.outline());
+        }
+        return configure(root, context);
+    }
+
+    private static List<LazyCommand> allCommands() {
+        List<LazyCommand> all = new ArrayList<>();
+        Commands.SIMPLE.forEach(type -> all.add(LazyCommand.of(type)));
+        for (CommandProvider provider : ServiceLoader.load(CommandProvider.class)) {
+            provider.commands().forEach(command -> all.add(LazyCommand.of(command)));
+        }
+        all.addAll(Commands.groups());
+        return all;
+    }
+
+    private static void addAll(CommandLine root, List<LazyCommand> commands, Function<LazyCommand, CommandLine> model) {
+        for (LazyCommand command : commands) {
+            CommandLine existing = root.getCommandSpec().subcommands().get(command.name());
+            CommandLine line = model.apply(command);
+            if (existing == null) {
+                root.addSubcommand(command.name(), line);
+            } else {
+                line.getSubcommands().values().forEach(existing::addSubcommand);
+            }
+        }
+    }
+
+    private static CommandLine configure(CommandLine root, CliContext context) {
         HelpLayout.apply(root);
         WholeNumberConverter.registerWith(root);
         ErrorReports reports = new ErrorReports();
@@ -105,60 +99,5 @@ public final class Main {
                 .setOverwrittenOptionsAllowed(true)
                 .setExecutionExceptionHandler(reports)
                 .setParameterExceptionHandler(reports);
-    }
-
-    private static void addAdminGroups(CommandLine root) {
-        addToGroup(
-                root,
-                "op",
-                "List, cancel, pause and resume operations such as replica moves.",
-                new OperationListCommand(),
-                new OperationShowCommand(),
-                new OperationCancelCommand(),
-                new OperationsPauseCommand(),
-                new OperationsResumeCommand());
-        addToGroup(
-                root,
-                "plan",
-                "Show what a change would cost, without making it.",
-                new PlanNowCommand(),
-                new PlanJoinCommand(),
-                new PlanDrainCommand(),
-                new PlanRemoveCommand(),
-                new PlanReplicationCommand(),
-                new PlanZoneCommand());
-        addToGroup(
-                root,
-                "explain",
-                "Explain the state of a shard or server.",
-                new ExplainShardCommand(),
-                new ExplainServerCommand());
-        addToGroup(
-                root,
-                "manager",
-                "Run a shard manager, or administer the manager group.",
-                new ManagerListCommand(),
-                new ManagerAddCommand(),
-                new ManagerRemoveCommand());
-        addToGroup(root, "shard", "List the shards.", new ShardListCommand());
-        addToGroup(
-                root,
-                "recover",
-                "Recover shards that have permanently lost their majority, and acknowledge data loss.",
-                new RecoverPlanCommand(),
-                new RecoverApplyCommand(),
-                new AcknowledgeLossCommand());
-    }
-
-    /** Adds commands to a group. The group may already exist as a command of another module. */
-    private static void addToGroup(CommandLine root, String group, String description, Object... commands) {
-        CommandLine existing = root.getSubcommands().get(group);
-        if (existing == null) {
-            existing = CommandGroup.of(group, description);
-            root.addSubcommand(group, existing);
-        }
-        for (Object command : commands) {
-            existing.addSubcommand(command);
-        }
     }
 }

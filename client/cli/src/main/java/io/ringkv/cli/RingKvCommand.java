@@ -1,28 +1,7 @@
 package io.ringkv.cli;
 
-import io.ringkv.cli.completion.CompletionCommand;
-import io.ringkv.cli.replica.HandoffCommand;
-import io.ringkv.cli.replica.ReplicasCommand;
-import io.ringkv.cli.data.CountCommand;
-import picocli.CommandLine.Mixin;
-import io.ringkv.cli.admin.ApplyCommand;
-import io.ringkv.cli.compact.CompactCommand;
-import io.ringkv.cli.data.BatchCommand;
-import io.ringkv.cli.data.CompareAndSetCommand;
-import io.ringkv.cli.data.DeleteCommand;
-import io.ringkv.cli.data.GetCommand;
-import io.ringkv.cli.data.IncrementCommand;
-import io.ringkv.cli.data.MultiGetCommand;
-import io.ringkv.cli.data.PutCommand;
-import io.ringkv.cli.data.ScanCommand;
-import io.ringkv.cli.doctor.DoctorCommand;
-import io.ringkv.cli.status.KeyRangeCommand;
-import io.ringkv.cli.status.LocateCommand;
-import io.ringkv.cli.status.StatusCommand;
-import io.ringkv.cli.status.WaitCommand;
-import io.ringkv.cli.transfer.ExportCommand;
-import io.ringkv.cli.transfer.ImportCommand;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -34,31 +13,6 @@ import picocli.CommandLine.Spec;
         synopsisSubcommandLabel = "COMMAND",
         preprocessor = GlobalOptions.class,
         versionProvider = VersionCommand.Provider.class,
-        subcommands = {
-            PutCommand.class,
-            GetCommand.class,
-            DeleteCommand.class,
-            CompareAndSetCommand.class,
-            IncrementCommand.class,
-            ScanCommand.class,
-            CountCommand.class,
-            MultiGetCommand.class,
-            BatchCommand.class,
-            ImportCommand.class,
-            ExportCommand.class,
-            StatusCommand.class,
-            KeyRangeCommand.class,
-            LocateCommand.class,
-            ReplicasCommand.class,
-            HandoffCommand.class,
-            WaitCommand.class,
-            DoctorCommand.class,
-            ApplyCommand.class,
-            CompactCommand.class,
-            CompletionCommand.class,
-            VersionCommand.class,
-            HelpCommand.class
-        },
         footer = {
             "",
             "Examples:",

@@ -1,9 +1,9 @@
 package io.ringkv.cli;
 
-import java.io.InputStream;
 import io.ringkv.client.RingKvClient;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -36,7 +36,7 @@ public record CommandRun(int exitCode, byte[] outBytes, String err) {
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         CliContext context =
                 new CliContext(InputStream.nullInputStream(), out, err, Map.of(), true, true, options -> client, false);
-        int exitCode = Main.commandLine(context).execute(arguments);
+        int exitCode = Main.commandLineFor(context, arguments).execute(arguments);
         return new CommandRun(exitCode, out.toByteArray(), err.toString(StandardCharsets.UTF_8));
     }
 
@@ -53,7 +53,7 @@ public record CommandRun(int exitCode, byte[] outBytes, String err) {
                 false,
                 options -> client,
                 false);
-        int exitCode = Main.commandLine(context).execute(arguments);
+        int exitCode = Main.commandLineFor(context, arguments).execute(arguments);
         return new CommandRun(exitCode, new byte[0], err.toString(StandardCharsets.UTF_8));
     }
 }

@@ -1,7 +1,7 @@
 package io.ringkv.app;
 
-import io.ringkv.cli.CommandGroup;
 import io.ringkv.cli.CommandProvider;
+import io.ringkv.cli.LazyCommand;
 import io.ringkv.cli.bench.BenchCommand;
 import io.ringkv.cli.bench.OverloadCommand;
 import io.ringkv.lab.command.LabCheckCommand;
@@ -19,23 +19,29 @@ public final class AppCommands implements CommandProvider {
     @Override
     public List<Object> commands() {
         return List.of(
-                ProcessCommand.withSettingFlags(new ServerCommand()),
-                ProcessCommand.withSettingFlags(new ManagerCommand()).addSubcommand(new ManagerRecoverCommand()),
+                LazyCommand.of(ServerCommand.class, () -> ProcessCommand.withSettingFlags(new ServerCommand())),
+                LazyCommand.of(
+                        ManagerCommand.class,
+                        () -> ProcessCommand.withSettingFlags(new ManagerCommand())
+                                .addSubcommand(new ManagerRecoverCommand())),
                 new DevCommand(),
-                CommandGroup.of("debug", "Read what one server stores.", new DebugDumpCommand()),
-                new CommandLine(new BenchCommand()).addSubcommand(new ServerSweepCommand()),
-                new OverloadCommand(),
-                ProcessCommand.withSettingFlags(new ServersCommand()),
-                CommandGroup.of(
+                LazyCommand.group("debug", "Read what one server stores.", () -> List.of(new DebugDumpCommand())),
+                LazyCommand.of(
+                        BenchCommand.class,
+                        () -> new CommandLine(new BenchCommand()).addSubcommand(new ServerSweepCommand())),
+                OverloadCommand.class,
+                LazyCommand.of(ServersCommand.class, () -> ProcessCommand.withSettingFlags(new ServersCommand())),
+                LazyCommand.group(
                         "lab",
                         "Test the store's guarantees under load and injected faults.",
-                        new LabRunCommand(),
-                        new LabReplayCommand(),
-                        new LabReportCommand(),
-                        new LabListCommand(),
-                        new LabShrinkCommand(),
-                        new LabCheckCommand(),
-                        new LabSabotagesCommand(),
-                        ProcessCommand.withSettingFlags(new LabServerCommand())));
+                        () -> List.of(
+                                new LabRunCommand(),
+                                new LabReplayCommand(),
+                                new LabReportCommand(),
+                                new LabListCommand(),
+                                new LabShrinkCommand(),
+                                new LabCheckCommand(),
+                                new LabSabotagesCommand(),
+                                ProcessCommand.withSettingFlags(new LabServerCommand()))));
     }
 }

@@ -4,11 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
+import io.ringkv.client.RingKvClient;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /** Every command of the whole product explains itself. */
@@ -35,6 +43,46 @@ final class CommandHelpTest {
         if (command.getCommandSpec().userObject() instanceof io.ringkv.cli.RingKvTask) {
             assertThat(command.getCommandSpec().optionsMap()).containsKeys("-o", "-q", "-v", "--no-color");
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "--help",
+                "-h get",
+                "help",
+                "help server list",
+                "-o json version",
+                "statu",
+                "--endpoint x get k",
+                "rm --help",
+                "server --help",
+                "-q manager recover --help",
+                "lab",
+                "bench p1 --help"
+            })
+    void aProcessBuildsFewerCommandsButAnswersTheSame(String command) {
+        String[] words = command.split(" ", -1);
+
+        assertThat(answer(context -> Main.commandLineFor(context, words), words))
+                .isEqualTo(answer(Main::commandLine, words));
+    }
+
+    @Test
+    void aProcessBuildsOnlyTheCommandThatItRuns() {
+        CliContext context = CliContext.ofProcess();
+
+        assertThat(Main.commandLineFor(context, "-o", "raw", "get", "lab").getSubcommands())
+                .containsOnlyKeys("get");
+        assertThat(Main.commandLineFor(context, "--help").getSubcommands().values())
+                .allMatch(command -> command.getCommandSpec().args().isEmpty());
+    }
+
+    private static String answer(Function<CliContext, CommandLine> tree, String[] words) {
+        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        CliContext context = new CliContext(
+                InputStream.nullInputStream(), text, text, Map.of(), false, false, RingKvClient::connect, false);
+        return tree.apply(context).execute(words) + text.toString(StandardCharsets.UTF_8);
     }
 
     static List<Object[]> commands() {
