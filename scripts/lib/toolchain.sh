@@ -14,10 +14,9 @@ toolchain_say() { printf '%s\n' "$*" >&2; }
 # Version of the Java in a directory, such as 17.0.15; nothing when there is none. Reads a file where possible, because
 # starting a JVM takes longer than many commands do.
 toolchain_java_version() { # java home
-  local version=''
-  if [ -r "$1/release" ]; then
-    version=$(sed -n 's/^JAVA_VERSION="\([^"]*\)".*/\1/p' "$1/release")
-  fi
+  local version='' pattern=$'(^|\n)JAVA_VERSION="([^"]*)"' release=''
+  [ ! -r "$1/release" ] || IFS= read -r -d '' release <"$1/release" || true
+  [[ ! $release =~ $pattern ]] || version=${BASH_REMATCH[2]}
   if [ -z "$version" ] && [ -x "$1/bin/java" ]; then
     version=$("$1/bin/java" -version 2>&1 | sed -n 's/.*version "\([^"]*\)".*/\1/p' | head -n 1)
   fi

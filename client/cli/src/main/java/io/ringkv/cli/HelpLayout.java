@@ -14,7 +14,6 @@ import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_SYNOPSIS_HE
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.IHelpSectionRenderer;
@@ -24,7 +23,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
  * Gives all help pages the same layout: description, examples, arguments, the command's own options, then the common
  * options. The root command lists its subcommands by subject.
  */
-final class HelpLayout {
+final class HelpLayout implements IHelpSectionRenderer {
     /** The options of a command itself come first; these come after them, in this order. */
     static final int ORDER_CONNECTION = 70;
 
@@ -49,8 +48,8 @@ final class HelpLayout {
     static void apply(CommandLine root) {
         applyToAll(root);
         Map<String, IHelpSectionRenderer> renderers = new LinkedHashMap<>(root.getHelpSectionMap());
-        renderers.put(SECTION_KEY_COMMAND_LIST_HEADING, help -> "");
-        renderers.put(SECTION_KEY_COMMAND_LIST, HelpLayout::commandsBySubject);
+        renderers.remove(SECTION_KEY_COMMAND_LIST_HEADING);
+        renderers.put(SECTION_KEY_COMMAND_LIST, new HelpLayout());
         root.getCommandSpec().usageMessage().sectionMap(renderers);
     }
 
@@ -62,23 +61,26 @@ final class HelpLayout {
         usage.parameterListHeading("%nArguments:%n");
         usage.optionListHeading("%nOptions:%n");
         usage.commandListHeading("%nCommands:%n");
-        line.getSubcommands().values().forEach(HelpLayout::applyToAll);
+        for (CommandLine subcommand : line.getSubcommands().values()) {
+            applyToAll(subcommand);
+        }
     }
 
-    private static String commandsBySubject(Help help) {
-        Map<String, Map<String, Help>> groups = new LinkedHashMap<>();
-        List.of("Data", "Inspect", "Administer", "Run", "Other")
-                .forEach(subject -> groups.put(subject, new LinkedHashMap<>()));
-        help.subcommands()
-                .forEach((names, command) -> Objects.requireNonNull(
-                                groups.get(subject(command.commandSpec().name())))
-                        .put(names, command));
+    /** Lists the commands by subject. */
+    @Override
+    public String render(Help help) {
         StringBuilder text = new StringBuilder();
-        groups.forEach((subject, commands) -> {
-            if (!commands.isEmpty()) {
-                text.append(String.format("%n%s:%n", subject)).append(help.commandList(commands));
+        for (String subject : List.of("Data", "Inspect", "Administer", "Run", "Other")) {
+            Map<String, Help> commands = new LinkedHashMap<>();
+            for (Map.Entry<String, Help> command : help.subcommands().entrySet()) {
+                if (subject(command.getValue().commandSpec().name()).equals(subject)) {
+                    commands.put(command.getKey(), command.getValue());
+                }
             }
-        });
+            if (!commands.isEmpty()) {
+                text.append('\n').append(subject).append(":\n").append(help.commandList(commands));
+            }
+        }
         return text.toString();
     }
 

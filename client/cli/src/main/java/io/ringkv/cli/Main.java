@@ -9,6 +9,9 @@ import java.util.List;
 import java.util.ServiceLoader;
 import java.util.function.Function;
 import picocli.CommandLine;
+import picocli.CommandLine.IExecutionStrategy;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.RunLast;
 
 /** Entry point of {@code ringkv}: collects the commands of all modules on the class path and runs one. */
 public final class Main {
@@ -16,15 +19,35 @@ public final class Main {
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
-        shortenNameCache();
-        System.exit(commandLineFor(CliContext.ofProcess(), args).execute(args));
+        Thread preload = ClientPreload.start();
+        System.exit(commandLineFor(CliContext.ofProcess(), args)
+                .setExecutionStrategy(new ProcessStart(preload))
+                .execute(args));
+    }
+
+    /** Prepares the process for a command, unless only help is wanted. */
+    private record ProcessStart(Thread preload) implements IExecutionStrategy {
+        @Override
+        public int execute(ParseResult arguments) {
+            Integer help = CommandLine.executeHelpRequest(arguments);
+            if (help != null) {
+                return help;
+            }
+            try {
+                preload.join();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+            shortenNameCache();
+            return new RunLast().execute(arguments);
+        }
     }
 
     /**
      * In Docker or Kubernetes a name comes and goes with its process, and the JVM would remember a result for 30 s and a
      * failure for 10 s. It reads these properties before its first lookup.
      */
-    private static void shortenNameCache() {
+    static void shortenNameCache() {
         Security.setProperty("networkaddress.cache.ttl", System.getProperty("sun.net.inetaddr.ttl", "5"));
         Security.setProperty(
                 "networkaddress.cache.negative.ttl", System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
@@ -80,7 +103,9 @@ public final class Main {
             if (existing == null) {
                 root.addSubcommand(command.name(), line);
             } else {
-                line.getSubcommands().values().forEach(existing::addSubcommand);
+                for (CommandLine subcommand : line.getSubcommands().values()) {
+                    existing.addSubcommand(subcommand);
+                }
             }
         }
     }

@@ -24,7 +24,7 @@ public final class AppCommands implements CommandProvider {
                         ManagerCommand.class,
                         () -> ProcessCommand.withSettingFlags(new ManagerCommand())
                                 .addSubcommand(new ManagerRecoverCommand())),
-                new DevCommand(),
+                DevCommand.class,
                 LazyCommand.group("debug", "Read what one server stores.", () -> List.of(new DebugDumpCommand())),
                 LazyCommand.of(
                         BenchCommand.class,

@@ -101,17 +101,28 @@ final class DistributionIT {
     }
 
     @Test
-    void startsFromAnArchiveOfClassesOnceOneWasMade() throws Exception {
-        Finished made = run(Map.of("RINGKV_CLASS_DATA", "make"), LAUNCHER.toString(), "version");
+    void startsFromAnArchiveOfClassesInTheUsersCacheOnceOneWasMade() throws Exception {
+        String cache = directory.resolve("cache").toString();
+        Finished made =
+                run(Map.of("RINGKV_CLASS_DATA", "make", "XDG_CACHE_HOME", cache), LAUNCHER.toString(), "version");
         assertThat(made.exitCode()).as(made.err()).isZero();
 
         // With -Xshare:on a JVM that cannot use its archive does not start at all.
-        Finished started = run(Map.of("RINGKV_JAVA_OPTS", "-Xshare:on"), LAUNCHER.toString(), "version");
+        Finished started = run(
+                Map.of(
+                        "RINGKV_CLASS_DATA",
+                        "make",
+                        "XDG_CACHE_HOME",
+                        cache,
+                        "RINGKV_JAVA_OPTS",
+                        "-Xshare:on -Xlog:class+load"),
+                LAUNCHER.toString(),
+                "version");
 
-        assertThat(started.exitCode()).as(started.out() + started.err()).isZero();
-        try (Stream<Path> files = Files.list(HOME.resolve("cds"))) {
-            assertThat(files).anyMatch(file -> file.toString().endsWith(".jsa"));
-        }
+        assertThat(started.exitCode()).as(started.err()).isZero();
+        assertThat(started.err()).as("it is made once").isEmpty();
+        assertThat(started.out()).contains("picocli.CommandLine source: shared objects file");
+        assertThat(HOME.resolve("cds")).doesNotExist();
     }
 
     @Test

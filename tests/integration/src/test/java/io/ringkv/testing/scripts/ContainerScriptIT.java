@@ -118,6 +118,16 @@ final class ContainerScriptIT {
     }
 
     @Test
+    void theCommandThatFollowsGlobalOptionsChoosesTheOptionsOfTheJvm() throws Exception {
+        machine.run("ringkv", "--endpoints", "a:1", "-qo", "json", "--timeout=1s", "bench");
+        machine.run("ringkv", "--profile", "bench", "status");
+
+        List<String> calls = machine.calls();
+        assertThat(calls.get(calls.size() - 2)).contains("-Xmx2g");
+        assertThat(calls.get(calls.size() - 1)).contains("-Xmx512m");
+    }
+
+    @Test
     void theProcessesOfAClusterShareTheLimit() throws Exception {
         machine.file("proc/self/cgroup", "0::/\n")
                 .file("sys/fs/cgroup/memory.max", "2147483648\n")
