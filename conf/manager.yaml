@@ -11,14 +11,14 @@
 #data: data/manager
 
 # Human-readable name, such as m1. If empty, one is chosen when the cluster is created.
-# Value: text
+# Value: up to 63 letters, digits, dots, dashes and underscores
 # Environment: RINGKV_LABEL
 #label: ""
 
 # Client addresses of any managers or servers of an existing cluster, which this manager joins as a
 # standby. It becomes a member when a member is down or an operator adds it. If empty, the manager
 # waits for cluster bootstrap. A member uses these addresses to find managers that have moved.
-# Value: a comma-separated list of: text
+# Value: a comma-separated list of: host:port
 # Environment: RINGKV_JOIN
 #join: ""
 

@@ -11,12 +11,12 @@
 #data: data/server
 
 # Human-readable name, such as s1, unique in the cluster. If empty, the manager chooses one.
-# Value: text
+# Value: up to 63 letters, digits, dots, dashes and underscores
 # Environment: RINGKV_LABEL
 #label: ""
 
 # Client addresses of any managers or servers of the cluster. One reachable address is enough.
-# Value: a comma-separated list of: text
+# Value: a comma-separated list of: host:port
 # Environment: RINGKV_JOIN
 #join: 127.0.0.1:8400,127.0.0.1:8410,127.0.0.1:8420
 
@@ -39,7 +39,7 @@
 
 # Failure domain, such as a rack. The replicas of a shard are placed in different zones if there are
 # enough zones.
-# Value: text
+# Value: up to 63 letters, digits, dots, dashes and underscores
 # Environment: RINGKV_ZONE
 #zone: ""
 

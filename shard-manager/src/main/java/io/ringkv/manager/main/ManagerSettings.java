@@ -30,13 +30,13 @@ public final class ManagerSettings {
 
     static final Setting<String> LABEL = Setting.of(
             "label",
-            SettingTypes.text(),
+            SettingTypes.name(),
             "",
             "Human-readable name, such as m1. If empty, one is chosen when the cluster is created.");
 
     static final Setting<List<String>> JOIN = Setting.of(
             "join",
-            SettingTypes.listOf(SettingTypes.text()),
+            SettingTypes.listOf(SettingTypes.address()),
             List.of(),
             "Client addresses of any managers or servers of an existing cluster, which this manager"
                     + " joins as a standby. It becomes a member when a member is down or an operator adds it. If"

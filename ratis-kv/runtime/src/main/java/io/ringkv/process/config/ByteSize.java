@@ -1,17 +1,22 @@
 package io.ringkv.process.config;
 
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * A number of bytes, written with a binary unit: {@code 512B}, {@code 64KiB}, {@code 4MiB}, {@code 1GiB}, {@code 2TiB}.
+ * A fraction, any letter case and the short units of Kubernetes are read too: {@code 1.5Gi}.
  *
  * @param bytes 0 or more
  */
 public record ByteSize(long bytes) implements Comparable<ByteSize> {
 
-    private static final Pattern TEXT = Pattern.compile("(\\d{1,18})\\s*(B|[KMGT]iB)");
+    private static final Pattern TEXT = Pattern.compile("(?i)(\\d{1,18}(?:\\.\\d{1,9})?)\\s*(?:B|([KMGT])iB?)");
+    private static final Pattern AMBIGUOUS = Pattern.compile("(?i)[\\d.]+\\s*[KMGT]B?");
     private static final List<String> UNITS = List.of("B", "KiB", "MiB", "GiB", "TiB");
     private static final int SHIFT_PER_UNIT = 10;
 
@@ -38,7 +43,7 @@ public record ByteSize(long bytes) implements Comparable<ByteSize> {
     }
 
     /**
-     * Reads a number with its unit. {@code MB} and {@code M} are refused: people disagree about what they mean.
+     * Reads a number with its unit, rounded down to whole bytes. {@code MB} and {@code M} are refused: people disagree about what they mean.
      *
      * @throws IllegalArgumentException if the text has another form or the size does not fit 63 bits
      */
@@ -48,14 +53,20 @@ public record ByteSize(long bytes) implements Comparable<ByteSize> {
         }
         Matcher matcher = TEXT.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("\"" + text + "\" is not a size such as 64KiB, 4MiB or 1GiB");
+            throw new IllegalArgumentException("\"" + text + "\" "
+                    + (AMBIGUOUS.matcher(text).matches()
+                            ? "may be a multiple of 1000 or of 1024: write KiB, MiB, GiB or TiB"
+                            : "is not a size such as 64KiB, 4MiB or 1GiB"));
         }
-        int shift = UNITS.indexOf(matcher.group(2)) * SHIFT_PER_UNIT;
-        long number = Long.parseLong(matcher.group(1));
-        if (number > Long.MAX_VALUE >> shift) {
+        String prefix = matcher.group(2);
+        int unit = prefix == null ? 0 : UNITS.indexOf(prefix.toUpperCase(Locale.ROOT) + "iB");
+        BigInteger bytes = new BigDecimal(matcher.group(1))
+                .multiply(BigDecimal.valueOf(1L << (unit * SHIFT_PER_UNIT)))
+                .toBigInteger();
+        if (bytes.bitLength() >= Long.SIZE) {
             throw new IllegalArgumentException("\"" + text + "\" is too large (limit: 2^63 - 1 bytes)");
         }
-        return new ByteSize(number << shift);
+        return new ByteSize(bytes.longValue());
     }
 
     @Override

@@ -56,6 +56,9 @@ public final class ConfigLoader {
         YamlSource.read(yaml).forEach((key, value) -> {
             Origin origin = new Origin(Origin.Kind.FILE, yaml + " line " + value.line());
             Setting<?> setting = settings.byKey(key);
+            if (setting == null && value.text().isEmpty() && settings.isGroup(key)) {
+                return; // all of its settings are commented out
+            }
             if (setting == null) {
                 throw unknown(key, origin, settings.nearestKey(key));
             }
@@ -159,7 +162,12 @@ public final class ConfigLoader {
             return new Config.Entry<>(setting, setting.defaultValue(), Origin.DEFAULT);
         }
         try {
-            return new Config.Entry<>(setting, setting.type().parse(given.text().strip()), given.origin());
+            T value = setting.type().parse(given.text().strip());
+            if (value instanceof Path path && path.startsWith("~")) {
+                warnings.accept("The setting " + given.name() + " (from " + given.origin() + ") uses "
+                        + path.toAbsolutePath() + ", because it exists. To use the home directory, move it there.");
+            }
+            return new Config.Entry<>(setting, value, given.origin());
         } catch (IllegalArgumentException e) {
             throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                     .sentence(setting.key() + " cannot be \"" + given.text() + "\" (from " + given.origin() + ")")

@@ -1,6 +1,11 @@
 package io.ringkv.process.config;
 
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.text.DurationText;
+import io.ringkv.rpc.support.HostPort;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,6 +67,19 @@ public final class SettingTypes {
         return new Simple<>(Function.identity(), Function.identity(), "text");
     }
 
+    /** The name of a process or a zone, or none. */
+    public static SettingType<String> name() {
+        return new Simple<>(
+                SettingTypes::parseName,
+                Function.identity(),
+                "up to " + Limits.MAX_LABEL_CHARACTERS + " letters, digits, dots, dashes and underscores");
+    }
+
+    /** A network address in the form of {@link HostPort#toString}, however it was written. */
+    public static SettingType<String> address() {
+        return new Simple<>(SettingTypes::parseAddress, Function.identity(), "host:port");
+    }
+
     /** A whole number. */
     public static SettingType<Integer> integer(int least, int most) {
         return new Bounded<>(
@@ -85,7 +103,7 @@ public final class SettingTypes {
                 new Simple<>(ByteSize::parse, ByteSize::toString, "a size such as 64KiB or 4MiB"), least, most);
     }
 
-    /** A path of the file system; a relative one is relative to the working directory. */
+    /** A path of the file system; a relative one is relative to the working directory, and ~ is the home directory. */
     public static SettingType<Path> path() {
         return new Simple<>(SettingTypes::parsePath, Path::toString, "a path");
     }
@@ -112,6 +130,25 @@ public final class SettingTypes {
         return List.copyOf(values);
     }
 
+    private static String parseName(String text) {
+        try {
+            if (!text.isEmpty()) {
+                LimitChecks.checkLabel(text);
+            }
+            return text;
+        } catch (RingKvException e) {
+            throw new IllegalArgumentException("it is not a valid name", e);
+        }
+    }
+
+    private static String parseAddress(String text) {
+        try {
+            return HostPort.parse(text).toString();
+        } catch (RingKvException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
+    }
+
     private static long parseInt(String text) {
         long value = parseLong(text);
         // Out of an int's bounds is out of the setting's too: saturate, and let the bounds name themselves.
@@ -134,7 +171,13 @@ public final class SettingTypes {
             throw new IllegalArgumentException("it is empty");
         }
         try {
-            return Path.of(text);
+            Path path = Path.of(text);
+            // The first release took ~ literally, and the data that it stored there must still be found.
+            if (!path.startsWith("~") || Files.exists(path)) {
+                return path;
+            }
+            String home = System.getenv().getOrDefault("HOME", "");
+            return Path.of(home.isEmpty() ? System.getProperty("user.home") : home, text.substring(1));
         } catch (InvalidPathException e) {
             throw new IllegalArgumentException("\"" + text + "\" is not a path: " + e.getReason(), e);
         }

@@ -65,6 +65,11 @@ public final class Settings {
         return byKey.get(key);
     }
 
+    /** Whether this is the name of a group of settings, such as {@code raft}. */
+    boolean isGroup(String name) {
+        return byKey.keySet().stream().anyMatch(key -> key.startsWith(name + "."));
+    }
+
     /** The setting with this current or former environment variable, or null. */
     @Nullable
     Setting<?> byEnvironmentName(String name) {

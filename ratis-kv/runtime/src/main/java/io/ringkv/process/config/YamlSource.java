@@ -3,10 +3,6 @@ package io.ringkv.process.config;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,6 +13,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
 import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
+import org.snakeyaml.engine.v2.exceptions.ReaderException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 import org.snakeyaml.engine.v2.nodes.MappingNode;
 import org.snakeyaml.engine.v2.nodes.Node;
@@ -31,9 +28,6 @@ import org.snakeyaml.engine.v2.nodes.Tag;
  */
 final class YamlSource {
 
-    /** More than any configuration; keeps a wrong file, such as an export, from filling the memory. */
-    private static final int MAX_BYTES = 1 << 20;
-
     /** Deeper than any configuration; anchors can nest without end. */
     private static final int MAX_DEPTH = 8;
 
@@ -41,6 +35,7 @@ final class YamlSource {
     private static final int MAX_KEYS = 10_000;
 
     private final Path file;
+    private final ConfigText text;
     private final Map<String, Value> values = new LinkedHashMap<>();
 
     /** A text and the number of its line. */
@@ -48,6 +43,11 @@ final class YamlSource {
 
     private YamlSource(Path file) {
         this.file = file;
+        try {
+            this.text = ConfigText.read(file);
+        } catch (IOException e) {
+            throw new RingKvException(ErrorCode.CONFIG_FILE_UNREADABLE, "Cannot read the file " + file, e);
+        }
     }
 
     /**
@@ -70,33 +70,31 @@ final class YamlSource {
     private Optional<Node> compose() {
         LoadSettings settings = LoadSettings.builder().setLabel(file.toString()).build();
         try {
-            return new Compose(settings).composeString(content());
+            return new Compose(settings).composeString(text.content());
         } catch (MarkedYamlEngineException e) {
             String place = e.getProblemMark()
                     .map(mark -> " line " + (mark.getLine() + 1))
                     .orElse("");
-            throw RingKvException.builder(ErrorCode.CONFIG_FILE_UNREADABLE)
-                    .sentence("The file " + file + " is not valid YAML")
-                    .reason(file + place + ": " + e.getProblem())
-                    .cause(e)
-                    .build();
-        } catch (IOException | YamlEngineException e) {
-            throw new RingKvException(ErrorCode.CONFIG_FILE_UNREADABLE, "Cannot read the file " + file, e);
+            throw notYaml(place + ": " + e.getProblem(), e);
+        } catch (ReaderException e) {
+            throw notYaml(
+                    " line %d: the character U+%04X is not allowed"
+                            .formatted(text.lineOf(e.getCodePoint()), e.getCodePoint()),
+                    e);
+        } catch (YamlEngineException e) {
+            throw notYaml(": " + e.getMessage(), e);
+        } catch (StackOverflowError e) {
+            // The parser is recursive and has no limit of its own.
+            throw notYaml(": groups or lists nest deeper than " + MAX_DEPTH, e);
         }
     }
 
-    private String content() throws IOException {
-        try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-            if (bytes.length > MAX_BYTES) {
-                throw new IOException("it is larger than " + MAX_BYTES + " bytes");
-            }
-            // Unlike new String, a fresh decoder refuses what is not UTF-8.
-            return StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
-        }
+    private RingKvException notYaml(String problem, Throwable cause) {
+        return RingKvException.builder(ErrorCode.CONFIG_FILE_UNREADABLE)
+                .sentence("The file " + file + " is not valid YAML")
+                .reason(file + problem)
+                .cause(cause)
+                .build();
     }
 
     private void addMap(String prefix, MappingNode map, int depth) {
@@ -120,6 +118,9 @@ final class YamlSource {
     private void add(String key, Value value, Node where) {
         if (values.size() == MAX_KEYS) {
             throw invalid(where, key, "there are more than " + MAX_KEYS + " keys");
+        }
+        if (key.contains(ConfigText.UNDECODABLE) || value.text().contains(ConfigText.UNDECODABLE)) {
+            throw invalid(where, key, "the text is not valid " + text.charset().name() + "; save the file as UTF-8");
         }
         Value earlier = values.putIfAbsent(key, value);
         if (earlier != null) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.zip.GZIPOutputStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,6 +115,55 @@ class ConfigLoaderTest {
         assertThat(config.get(LABEL)).isEmpty();
         assertThat(config.get(MANAGERS)).isEmpty();
         assertThat(config.origin(LABEL).place()).endsWith("line 1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-8", "UTF-16", "UTF-16LE", "UTF-16BE", "x-UTF-16LE-BOM", "windows-1252"})
+    void readsAnyEncodingAndLineEnd(String encoding) throws IOException {
+        for (String end : List.of("\n", "\r\n", "\r")) {
+            String text = String.join(end, "# M\u00fcnchen", "\t", "shard:", "  queue-size:\t12\t");
+            Path file = Files.writeString(directory.resolve("saved.yaml"), text, Charset.forName(encoding));
+
+            Config config = new ConfigLoader(SETTINGS).file(file).load();
+
+            assertThat(config.get(QUEUE)).isEqualTo(12);
+            assertThat(config.origin(QUEUE).place()).endsWith("line 4");
+        }
+    }
+
+    @Test
+    void readsGzipAndNoBreakSpaces() throws IOException {
+        Path file = directory.resolve("config.yaml.gz");
+        try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
+            out.write("\ufeffshard:\n\u00a0\u00a0queue-size:\u00a012\n".getBytes(StandardCharsets.UTF_8));
+        }
+
+        assertThat(new ConfigLoader(SETTINGS).file(file).load().get(QUEUE)).isEqualTo(12);
+    }
+
+    @Test
+    void namesTheLineOfTextThatItCannotRead() throws IOException {
+        Path latin = Files.writeString(
+                directory.resolve("latin.yaml"), "listen: h:1\nlabel: K\u00f6ln\n", StandardCharsets.ISO_8859_1);
+        Path control = yaml("listen: h:1\nlabel: \u001b\n");
+        Path deep = yaml("[".repeat(200_000));
+
+        refused(
+                () -> new ConfigLoader(SETTINGS).file(latin),
+                ErrorCode.INVALID_CONFIG_VALUE,
+                latin + " line 2",
+                "UTF-8");
+        refused(() -> new ConfigLoader(SETTINGS).file(control), ErrorCode.CONFIG_FILE_UNREADABLE, "line 2", "U+001B");
+        refused(() -> new ConfigLoader(SETTINGS).file(deep), ErrorCode.CONFIG_FILE_UNREADABLE, "nest deeper");
+    }
+
+    @Test
+    void aGroupMayBeEmptyButMustExist() throws IOException {
+        Path empty = yaml("raft:\n  # election-timeout: 2s\nlabel: a\n");
+        Path unknown = yaml("rafd:\n");
+
+        assertThat(new ConfigLoader(SETTINGS).file(empty).load().get(LABEL)).isEqualTo("a");
+        refused(() -> new ConfigLoader(SETTINGS).file(unknown), ErrorCode.UNKNOWN_CONFIG_KEY, "rafd");
     }
 
     @Test
@@ -220,7 +272,7 @@ class ConfigLoaderTest {
     void refusesFilesItCannotRead() throws IOException {
         Path missing = directory.resolve("missing.yaml");
         Path huge = yaml("#" + "x".repeat(2 << 20));
-        Path notText = Files.write(directory.resolve("binary.yaml"), new byte[] {(byte) 0xff, (byte) 0xfe, 0, 1});
+        Path notText = Files.write(directory.resolve("binary.yaml"), new byte[] {(byte) 0xff, (byte) 0xfe, 1, 0});
 
         refused(() -> new ConfigLoader(SETTINGS).file(missing), ErrorCode.CONFIG_FILE_UNREADABLE, "missing.yaml");
         refused(() -> new ConfigLoader(SETTINGS).file(directory), ErrorCode.CONFIG_FILE_UNREADABLE, "Cannot read");

@@ -35,6 +35,10 @@ class SettingTypesTest {
                         "1024KiB",
                         ByteSize.ofMebibytes(1),
                         "1MiB"),
+                new Reading<>(SettingTypes.name(), "", "", ""),
+                new Reading<>(SettingTypes.name(), "rack-1", "rack-1", "rack-1"),
+                new Reading<>(SettingTypes.address(), "http://db1:7400/", "db1:7400", "db1:7400"),
+                new Reading<>(SettingTypes.path(), "a/~", Path.of("a", "~"), "a/~"),
                 new Reading<>(SettingTypes.path(), "a/b", Path.of("a", "b"), "a/b"),
                 new Reading<>(SettingTypes.listOf(SettingTypes.integer(0, 9)), "", List.of(), ""),
                 new Reading<>(SettingTypes.listOf(SettingTypes.integer(0, 9)), "1, 2,3", List.of(1, 2, 3), "1,2,3"));
@@ -56,6 +60,9 @@ class SettingTypesTest {
                         SettingTypes.size(ByteSize.ofKibibytes(1), ByteSize.ofMebibytes(1)),
                         "1B",
                         "the minimum is 1KiB"),
+                new Refusal(SettingTypes.name(), "rack 1", "not a valid name"),
+                new Refusal(SettingTypes.address(), "db1", "has no port"),
+                new Refusal(SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(9)), "5MB", "1000 or of 1024"),
                 new Refusal(SettingTypes.path(), "", "empty"),
                 new Refusal(SettingTypes.path(), "a\0b", "not a path"),
                 new Refusal(SettingTypes.listOf(SettingTypes.integer(0, 9)), "1,,2", "not a whole number"));
@@ -77,6 +84,14 @@ class SettingTypesTest {
         assertThatThrownBy(() -> refusal.type().parse(refusal.text()))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining(refusal.mention());
+    }
+
+    @Test
+    void aTildeIsTheHomeDirectory() {
+        Path home = Path.of(System.getenv().getOrDefault("HOME", System.getProperty("user.home")));
+
+        assertThat(SettingTypes.path().parse("~/kv/s1")).isEqualTo(home.resolve("kv/s1"));
+        assertThat(SettingTypes.path().parse("~")).isEqualTo(home);
     }
 
     @Test

@@ -23,6 +23,9 @@ class ValueTextTest {
         "1KiB, 1024",
         "64KiB, 65536",
         "4 MiB, 4194304",
+        "64Mi, 67108864",
+        "5kib, 5120",
+        "1.5GiB, 1610612736",
         "1GiB, 1073741824",
         "2TiB, 2199023255552",
         "8388607TiB, 9223370937343148032",
@@ -33,8 +36,7 @@ class ValueTextTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"", "5", "MiB", "5MB", "5M", "5kb", "5kib", "-1B", "1.5GiB", "8388608TiB", "9999999999999999999B"
-            })
+            strings = {"", "5", "MiB", "5MB", "5M", "5kb", "5i", "-1B", "1,5GiB", "8388608TiB", "9999999999999999999B"})
     void refusesOtherSizes(String text) {
         assertThatThrownBy(() -> ByteSize.parse(text))
                 .isInstanceOf(IllegalArgumentException.class)

@@ -23,12 +23,12 @@ public final class ServerSettings {
             "Data directory of this server; created if missing. Only one process can use it at a" + " time.");
     static final Setting<String> LABEL = Setting.of(
             "label",
-            SettingTypes.text(),
+            SettingTypes.name(),
             "",
             "Human-readable name, such as s1, unique in the cluster. If empty, the manager chooses" + " one.");
     static final Setting<List<String>> JOIN = Setting.of(
             "join",
-            SettingTypes.listOf(SettingTypes.text()),
+            SettingTypes.listOf(SettingTypes.address()),
             List.of("127.0.0.1:8400", "127.0.0.1:8410", "127.0.0.1:8420"),
             "Client addresses of any managers or servers of the cluster. One reachable address is" + " enough.");
     static final Setting<String> LISTEN_HOST = ProcessSettings.LISTEN_HOST;
@@ -45,7 +45,7 @@ public final class ServerSettings {
                     + " ports are chosen and written to run.json.");
     static final Setting<String> ZONE = Setting.of(
             "zone",
-            SettingTypes.text(),
+            SettingTypes.name(),
             "",
             "Failure domain, such as a rack. The replicas of a shard are placed in different zones if"
                     + " there are enough zones.");
