@@ -60,6 +60,7 @@
     <eclipse-collections.version>10.4.0</eclipse-collections.version>
     <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
     <errorprone.version>2.42.0</errorprone.version>
+    <fastcsv.version>4.4.0</fastcsv.version>
     <grpc.version>1.83.1</grpc.version>
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
@@ -188,6 +189,11 @@
         <groupId>com.fasterxml.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>de.siegmar</groupId>
+        <artifactId>fastcsv</artifactId>
+        <version>${fastcsv.version}</version>
       </dependency>
       <dependency>
         <groupId>com.github.siom79.japicmp</groupId>

@@ -31,7 +31,7 @@ final class DamagedInputTest {
         client.put(Bytes.wrap(new byte[] {0, -1}), Bytes.wrap(new byte[] {-2, 9}))
                 .join();
         client.put(Bytes.utf8("\u00e4\ud83d\ude00"), Bytes.utf8("")).join();
-        for (String name : new String[] {"records.jsonl", "records.tsv"}) {
+        for (String name : new String[] {"records.jsonl", "records.tsv", "records.csv"}) {
             Path file = directory.resolve(name);
             assertThat(CommandRun.of(client, "export", file.toString()).exitCode())
                     .isZero();

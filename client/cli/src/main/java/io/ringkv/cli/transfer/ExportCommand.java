@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 @Command(
         name = "export",
         description = {
-            "Export all keys and values in key order, as JSON lines or TSV that 'ringkv import' can read.",
+            "Export all keys and values in key order, as JSON lines, JSON, TSV or CSV that 'ringkv import' can read.",
             "Prints the number of records and an order-independent digest (to standard error if the"
                     + " data goes to standard output). The export is not a snapshot: a key that changes "
                     + "meanwhile may appear with its old or new value."
@@ -25,6 +25,8 @@ import picocli.CommandLine.Mixin;
             "",
             "Examples:",
             "  ringkv export backup.jsonl",
+            "  ringkv export backup.jsonl.gz",
+            "  ringkv export --prefix user/ users.csv",
             "  ringkv export --prefix user/ --format tsv > users.tsv",
             "  ringkv export --digest-only"
         })

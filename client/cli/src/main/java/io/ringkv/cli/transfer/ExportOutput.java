@@ -18,6 +18,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Pattern;
+import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -27,6 +30,8 @@ public final class ExportOutput {
     private static final int BUFFER_BYTES = 1 << 18;
     private static final int MOST_LINKS = 40;
     private static final String STANDARD_OUTPUT = "-";
+    private static final Pattern UNSUPPORTED_NAME =
+            Pattern.compile("(?is).*\\.(xlsx?|ods|xml|ya?ml|parquet|zip|zst|xz|bz2)");
 
     @Parameters(
             index = "0",
@@ -37,8 +42,8 @@ public final class ExportOutput {
 
     @Option(
             names = "--format",
-            description = "File format: ${COMPLETION-CANDIDATES}. Default: tsv for a name that ends in .tsv, "
-                    + "otherwise jsonl.")
+            description = "File format: ${COMPLETION-CANDIDATES}. Default: by the extension of FILE, otherwise jsonl."
+                    + " A name that ends in .gz is compressed.")
     private @Nullable TransferFormat format;
 
     @Option(names = "--prefix", paramLabel = "PREFIX", description = "Export only keys with this prefix.")
@@ -75,11 +80,15 @@ public final class ExportOutput {
                 new ProgressLine("export", 0, context.errTerminal(), System.nanoTime(), text -> console.draw(text));
         DataDigest digest;
         if (digestOnly) {
-            digest = export(source, OutputStream.nullOutputStream(), lines(null), bar);
+            digest = export(source, OutputStream.nullOutputStream(), bar);
         } else if (file == null) {
             OutputStream out = new BufferedOutputStream(console.stream(), BUFFER_BYTES);
-            digest = export(source, out, lines(null), bar);
+            digest = export(source, out, bar);
         } else {
+            if (format == null && UNSUPPORTED_NAME.matcher(target).matches()) {
+                console.warn("There is no such format as the file name asks for, so the file holds JSON lines."
+                        + " For a spreadsheet, use a name that ends in .csv; for compression, .gz.");
+            }
             digest = exportToFile(source, file, bar);
         }
         report(digest, file == null && !digestOnly, console);
@@ -90,14 +99,14 @@ public final class ExportOutput {
         try {
             if (Files.exists(target) && !Files.isRegularFile(target)) {
                 // A pipe or a device is written to, never replaced.
-                return export(source, target, lines(target), bar);
+                return export(source, target, bar);
             }
             Path file = withoutLinks(target);
             // Another export to the same file may be running.
             long process = ProcessHandle.current().pid();
             Path partial = file.resolveSibling(file.getFileName() + "." + process + ".partial");
             try {
-                DataDigest digest = export(source, partial, lines(target), bar);
+                DataDigest digest = export(source, partial, bar);
                 try (FileChannel written = FileChannel.open(partial, StandardOpenOption.WRITE)) {
                     // The rename destroys the old file, so the new one must be fsynced first to survive a power cut.
                     written.force(true);
@@ -127,33 +136,28 @@ public final class ExportOutput {
         return file;
     }
 
-    private DataDigest export(Source source, Path file, TransferFormat lines, ProgressLine bar) throws IOException {
-        try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file), BUFFER_BYTES)) {
-            return export(source, out, lines, bar);
+    private DataDigest export(Source source, Path file, ProgressLine bar) throws IOException {
+        try (OutputStream raw = Files.newOutputStream(file);
+                OutputStream out = new BufferedOutputStream(
+                        TransferFormat.isGzipName(target) ? new GZIPOutputStream(raw, BUFFER_BYTES) : raw,
+                        BUFFER_BYTES)) {
+            return export(source, out, bar);
         }
     }
 
-    private TransferFormat lines(@Nullable Path file) {
-        return format != null
+    private DataDigest export(Source source, OutputStream out, ProgressLine bar) throws IOException {
+        TransferFormat chosen = format != null
                 ? format
-                : TransferFormat.ofFileName(file == null ? "" : String.valueOf(file.getFileName()));
-    }
-
-    private DataDigest export(Source source, OutputStream out, TransferFormat lines, ProgressLine bar)
-            throws IOException {
+                : Objects.requireNonNullElse(TransferFormat.ofFileName(target), TransferFormat.JSONL);
         DataDigest digest = new DataDigest();
         long[] bytes = {0};
+        out.write(chosen.start());
         try {
             source.read((key, value) -> {
                 TransferRecord record = new TransferRecord(key, value);
                 digest.add(record);
                 if (!digestOnly) {
-                    byte[] line = lines.line(record);
-                    if (digest.count() == 1 && LineReader.beginsWithMark(line, line.length)) {
-                        out.write('\n'); // import skips empty lines, but strips a byte order mark from line 1
-                    }
-                    out.write(line);
-                    out.write('\n');
+                    out.write(chosen.write(record, digest.count() == 1));
                 }
                 bytes[0] += record.size();
                 bar.update(digest.count(), bytes[0], System.nanoTime());
@@ -161,6 +165,7 @@ public final class ExportOutput {
         } finally {
             bar.end();
         }
+        out.write(chosen.end());
         out.flush();
         return digest;
     }

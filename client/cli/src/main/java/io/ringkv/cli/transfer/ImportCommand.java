@@ -8,16 +8,17 @@ import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -26,9 +27,9 @@ import picocli.CommandLine.Parameters;
         name = "import",
         description = {
             "Import all records of a file or of standard input (-).",
-            "JSON lines: {\"key\": \"k\", \"value\": \"v\"}; binary data is base64, marked by "
-                    + "\"keyEncoding\" or \"encoding\".",
-            "TSV: key, tab, value, with \\t \\n \\r \\\\ escaped.",
+            "Reads CSV, TSV, JSON lines, a JSON object or array, and the JSON of 'etcdctl get', also in gzip or"
+                    + " UTF-16. The format is detected from the content, and an option overrides each guess."
+                    + " A file is checked completely before any of it is written.",
             "An interrupted import of a file resumes where it stopped when you run it again; for "
                     + "standard input, this needs --progress-file. Prints the number of records and an "
                     + "order-independent digest. If no key occurs twice, 'ringkv export' prints the same "
@@ -38,7 +39,9 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  scripts/sample-data | ringkv import -",
-            "  ringkv import users.tsv --parallel 1000"
+            "  ringkv import users.tsv --parallel 1000",
+            "  ringkv import users.csv --key-column id --value-column email --dry-run",
+            "  etcdctl get --prefix user/ -w json | ringkv import -"
         })
 public final class ImportCommand extends ClientCommand {
     private static final int MOST_PARALLEL = 8192;
@@ -46,11 +49,16 @@ public final class ImportCommand extends ClientCommand {
     @Parameters(index = "0", paramLabel = "FILE", description = "The input file, or - for standard input.")
     private String file = "-";
 
+    @Mixin
+    private final ImportOptions options = new ImportOptions();
+
     @Option(
-            names = "--format",
-            description = "File format: ${COMPLETION-CANDIDATES}. Default: tsv for a name that ends in .tsv, "
-                    + "otherwise jsonl.")
-    private @Nullable TransferFormat format;
+            names = "--dry-run",
+            description = "Check the whole input and show its format and first records. Needs no cluster.")
+    private boolean dryRun;
+
+    @Option(names = "--restart", description = "Ignore the progress file and import from the beginning.")
+    private boolean restart;
 
     @Option(
             names = "--parallel",
@@ -83,25 +91,70 @@ public final class ImportCommand extends ClientCommand {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT, "--parallel " + parallel + " is out of range: 1 to " + MOST_PARALLEL);
         }
+        try (ImportInput input = open()) {
+            ImportReader reader = ImportReader.of(input, file, options, new InputMessages(console::warn));
+            if (dryRun) {
+                DryRun found = new DryRun();
+                check(reader, found, input, console);
+                found.print(reader.format(), console);
+                return 0;
+            }
+            check(reader, (line, record) -> {}, input, console);
+            return write(reader, input, client, console);
+        }
+    }
+
+    private void check(ImportReader reader, RecordSource.Sink sink, ImportInput input, Console console)
+            throws IOException, InterruptedException {
+        ProgressLine bar = bar("check", input, console);
+        long[] records = {0};
+        RecordSource.Sink counting = (line, record) -> {
+            sink.accept(line, record);
+            bar.update(++records[0], input.bytesRead(), System.nanoTime());
+        };
+        try {
+            if (dryRun) {
+                reader.read(counting);
+            } else {
+                reader.check(counting);
+            }
+        } catch (RingKvException e) {
+            throw RingKvException.fromWire(e.number(), e.getMessage() + " Nothing was written.", 0);
+        } finally {
+            bar.end();
+        }
+    }
+
+    private int write(ImportReader reader, ImportInput input, RingKvClient client, Console console)
+            throws IOException, InterruptedException {
+        Path progressPath = progressPath(input);
         ProgressFile progress = new ProgressFile(
-                progressPath(), () -> client.blocking().shardMap().cluster(), console::warn, System::nanoTime);
-        ProgressLine bar = new ProgressLine(
-                "import", inputBytes(), context().errTerminal(), System.nanoTime(), text -> console.draw(text));
+                progressPath, () -> client.blocking().shardMap().cluster(), console::warn, System::nanoTime);
+        if (restart) {
+            progress.discard();
+        }
+        ProgressLine bar = bar("import", input, console);
         ImportRun.Summary summary;
-        try (LineReader lines = new LineReader(open())) {
+        try {
             summary = new ImportRun(
                             client,
                             WriteOptions.defaults().withTimeout(timeout()),
                             parallel,
-                            format != null ? format : TransferFormat.ofFileName(file),
                             progress,
-                            bar,
-                            System::nanoTime)
-                    .run(lines);
+                            records -> bar.update(records, input.bytesRead(), System.nanoTime()))
+                    .run(reader);
+        } finally {
+            bar.end();
         }
         Throwable failure = summary.failure();
         if (failure == null) {
             progress.delete();
+            if (summary.skipped() > 0) {
+                console.say("Skipped the first " + summary.skipped() + " records, which the progress file "
+                        + progressPath + " listed as imported.");
+            } else if (summary.records() == 0) {
+                console.say("The input has no records.");
+            }
             report(summary, console);
             return 0;
         }
@@ -111,10 +164,23 @@ public final class ImportCommand extends ClientCommand {
             console.warn(String.valueOf(e.getMessage())); // the import's own failure decides the exit code
         }
         console.warn(String.valueOf(failure.getMessage()));
+        Path saved = progress.saved();
         console.warn("The first " + summary.records() + " records of the input are acknowledged, and "
-                + summary.beyond() + " later ones. Run the same import again to complete it"
-                + (progress.kept() ? "; it resumes where it stopped." : "."));
+                + summary.beyond() + " later ones." + retryAdvice(failure)
+                + (saved == null
+                        ? ""
+                        : " The next import resumes from the progress file " + saved + ", unless it has --restart."));
         return exitCode(failure);
+    }
+
+    /** Empty unless the same import can succeed later. */
+    private static String retryAdvice(Throwable failure) {
+        return switch (failure instanceof RingKvException known ? known.family() : ErrorFamily.INTERNAL) {
+            case STALE, NOT_LEADER, OVERLOADED, UNAVAILABLE, OUTCOME_UNKNOWN ->
+                " Run the same import again to complete it.";
+            case READ_ONLY -> " When the cluster has disk space, run the same import again to complete it.";
+            case OK, INVALID_ARGUMENT, NOT_FOUND, CONDITION_FAILED, FORBIDDEN, INTERNAL -> "";
+        };
     }
 
     private static void report(ImportRun.Summary summary, Console console) {
@@ -141,32 +207,29 @@ public final class ImportCommand extends ClientCommand {
     }
 
     /** Returns null by default for input such as a pipe, which cannot be read again and so cannot be resumed. */
-    private @Nullable Path progressPath() throws IOException {
-        if (progressFile != null) {
-            return progressFile;
+    private @Nullable Path progressPath(ImportInput input) throws IOException {
+        Path regular = input.file();
+        if (progressFile == null) {
+            // The real path, because of names such as /dev/stdin.
+            return regular == null ? null : Path.of(regular.toRealPath() + ".progress");
         }
-        return isStandardInput() || !Files.isRegularFile(Path.of(file))
-                ? null
-                : Path.of(Path.of(file).toRealPath() + ".progress"); // also for names such as /dev/stdin
-    }
-
-    private boolean isStandardInput() {
-        return file.equals("-");
-    }
-
-    private long inputBytes() throws IOException {
-        return isStandardInput() || !Files.isRegularFile(Path.of(file)) ? 0 : Files.size(Path.of(file));
-    }
-
-    private InputStream open() {
-        if (isStandardInput()) {
-            return context().in();
+        if (regular != null && Files.exists(progressFile) && Files.isSameFile(regular, progressFile)) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--progress-file names the input itself");
         }
+        return progressFile;
+    }
+
+    private ProgressLine bar(String verb, ImportInput input, Console console) throws IOException {
+        Path regular = input.file();
+        long bytes = regular == null ? 0 : Files.size(regular);
+        return new ProgressLine(verb, bytes, context().errTerminal(), System.nanoTime(), console::draw);
+    }
+
+    private ImportInput open() {
         try {
-            // Unbuffered: LineReader has a buffer, and Java's would ask a pipe for its position and fail.
-            return Files.newInputStream(Path.of(file));
+            return file.equals("-") ? ImportInput.of(context().in()) : ImportInput.of(Path.of(file));
         } catch (IOException e) {
-            throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The input " + file + " cannot be read", e);
+            throw ImportReader.unreadable(file, e);
         }
     }
 }

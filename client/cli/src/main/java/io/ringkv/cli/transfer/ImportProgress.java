@@ -58,7 +58,8 @@ record ImportProgress(ClusterId cluster, long records, String digest) {
     private static RingKvException unusable(Path file, @Nullable Throwable cause) {
         RingKvException.Builder failure = RingKvException.builder(ErrorCode.INPUT_MALFORMED)
                 .sentence("The progress file " + file + " is unreadable or damaged")
-                .advice("Delete it to import from the beginning; records that were already imported are written again");
+                .advice(
+                        "Pass --restart to import from the beginning; records that were already imported are written again");
         if (cause != null) {
             failure.cause(cause);
         }

@@ -1,20 +1,16 @@
 package io.ringkv.cli.transfer;
 
-import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
-import java.io.IOException;
 import java.util.HashSet;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.LongSupplier;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,31 +33,35 @@ final class ImportRun {
     private final RingKvClient client;
     private final WriteOptions writeOptions;
     private final int parallelism;
-    private final TransferFormat format;
     private final ProgressFile progress;
-    private final ProgressLine bar;
-    private final LongSupplier nanos;
+    private final LongConsumer onRecord;
 
     private final AcknowledgedPrefix acknowledged = new AcknowledgedPrefix();
     private final Set<Bytes> keysInFlight = new HashSet<>();
     private long bytesInFlight;
     private @Nullable Throwable failure;
 
+    // Used only by the thread that reads.
+    private long recordsRead;
+    private @Nullable ImportProgress resuming;
+
+    /** Ends the reading after a put has failed. */
+    private static final class Stopped extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
+    /** {@code onRecord} is told the number of records read so far. */
     ImportRun(
             RingKvClient client,
             WriteOptions writeOptions,
             int parallelism,
-            TransferFormat format,
             ProgressFile progress,
-            ProgressLine bar,
-            LongSupplier nanos) {
+            LongConsumer onRecord) {
         this.client = client;
         this.writeOptions = writeOptions;
         this.parallelism = parallelism;
-        this.format = format;
         this.progress = progress;
-        this.bar = bar;
-        this.nanos = nanos;
+        this.onRecord = onRecord;
     }
 
     /**
@@ -81,19 +81,27 @@ final class ImportRun {
             @Nullable Throwable failure) {}
 
     /**
-     * Imports all lines.
+     * Imports all records.
      *
      * @throws RingKvException if the progress file does not fit; then nothing was written
      */
-    Summary run(LineReader lines) throws InterruptedException {
-        long skipped;
+    Summary run(RecordSource source) throws InterruptedException {
+        resuming = progress.load().orElse(null);
+        long skipped = resuming == null ? 0 : resuming.records();
         try {
-            Optional<ImportProgress> before = progress.load();
-            skipped = before.isPresent() ? skip(lines, before.get()) : 0;
-            sendAll(lines, skipped);
+            source.read(this::accept);
+            if (resuming != null) {
+                throw progress.ofOtherInput(skipped, recordsRead);
+            }
+        } catch (RingKvException e) {
+            if (resuming != null) {
+                throw e;
+            }
+            fail(e);
+        } catch (Stopped e) {
+            // The failure of the put is in the summary.
         } finally {
             awaitInFlight();
-            bar.end();
         }
         if (failed()) {
             save();
@@ -103,80 +111,31 @@ final class ImportRun {
         }
     }
 
+    private void accept(long line, TransferRecord record) throws InterruptedException {
+        long number = recordsRead++;
+        if (resuming != null) {
+            skip(number, record, resuming);
+        } else {
+            send(number, line, record);
+            if (failed()) {
+                throw new Stopped();
+            }
+            if (progress.due()) {
+                save();
+            }
+        }
+        onRecord.accept(recordsRead);
+    }
+
     /** Records of an earlier run count as acknowledged, once their digest shows that they are the same. */
-    private long skip(LineReader lines, ImportProgress before) {
-        long number = 0;
-        while (number < before.records()) {
-            if (!next(lines)) {
-                throw otherInput(before, number);
-            }
-            if (lines.length() > 0) {
-                TransferRecord record = parse(lines);
-                synchronized (this) {
-                    acknowledged.acknowledge(number, record);
-                }
-                number++;
-                bar.update(number, lines.bytesRead(), nanos.getAsLong());
-            }
-        }
-        synchronized (this) {
+    private synchronized void skip(long number, TransferRecord record, ImportProgress before) {
+        acknowledged.acknowledge(number, record);
+        if (number + 1 >= before.records()) {
             if (!acknowledged.digest().equals(before.digest())) {
-                throw otherInput(before, number);
+                throw progress.ofOtherInput(before.records(), number + 1);
             }
+            resuming = null;
         }
-        return number;
-    }
-
-    private static RingKvException otherInput(ImportProgress before, long read) {
-        return RingKvException.builder(ErrorCode.INPUT_MALFORMED)
-                .sentence("The progress file belongs to a different input: it covers " + before.records()
-                        + " records, and the first " + read + " of this input do not match")
-                .advice("Use the same input, or delete the progress file to import from the beginning")
-                .build();
-    }
-
-    private void sendAll(LineReader lines, long skipped) throws InterruptedException {
-        long number = skipped;
-        try {
-            while (!failed() && next(lines)) {
-                if (lines.length() > 0) {
-                    send(number, lines.lineNumber(), parse(lines));
-                    number++;
-                    bar.update(number, lines.bytesRead(), nanos.getAsLong());
-                    if (progress.due()) {
-                        save();
-                    }
-                }
-            }
-        } catch (RingKvException e) {
-            fail(e);
-        }
-    }
-
-    private static boolean next(LineReader lines) {
-        try {
-            return lines.next();
-        } catch (IOException e) {
-            throw new RingKvException(
-                    ErrorCode.INPUT_MALFORMED, "The input cannot be read after line " + lines.lineNumber(), e);
-        }
-    }
-
-    private TransferRecord parse(LineReader lines) {
-        try {
-            return format.parse(lines.line(), lines.length());
-        } catch (RingKvException e) {
-            throw ofLine(lines.lineNumber(), e);
-        }
-    }
-
-    /** The same failure, with the line that it is about. */
-    private static RingKvException ofLine(long lineNumber, RingKvException failure) {
-        return RingKvException.builder(failure.code())
-                .sentence("Line " + lineNumber + " of the input failed")
-                .reason(String.valueOf(failure.getMessage()))
-                .advice("")
-                .build();
     }
 
     private void send(long number, long lineNumber, TransferRecord record) throws InterruptedException {
@@ -218,7 +177,7 @@ final class ImportRun {
         } else {
             Throwable cause =
                     thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
-            fail(cause instanceof RingKvException known ? ofLine(lineNumber, known) : cause);
+            fail(cause instanceof RingKvException known ? InputMessages.ofLine(lineNumber, known) : cause);
         }
         notifyAll();
     }

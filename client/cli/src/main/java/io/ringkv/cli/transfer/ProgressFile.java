@@ -26,6 +26,7 @@ final class ProgressFile {
     private long savedNanos;
     private long savedRecords;
     private boolean unwritable;
+    private boolean discarded;
 
     /**
      * Creates the object without touching the file.
@@ -48,7 +49,7 @@ final class ProgressFile {
      * @throws RingKvException INPUT_MALFORMED if the file cannot be read, or is of another cluster
      */
     Optional<ImportProgress> load() {
-        if (path == null) {
+        if (path == null || discarded) {
             return Optional.empty();
         }
         Optional<ImportProgress> before = ImportProgress.load(path);
@@ -65,10 +66,25 @@ final class ProgressFile {
             throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)
                     .sentence("The progress file " + file + " belongs to an import into another cluster: " + former
                             + ", and this one is " + present)
-                    .advice("Delete it to import everything into this cluster, or choose another file with "
+                    .advice("Pass --restart to import everything into this cluster, or choose another file with "
                             + "--progress-file")
                     .build();
         }
+    }
+
+    /** The error for a file that covers other records than the first {@code read} of the input. */
+    RingKvException ofOtherInput(long covered, long read) {
+        return RingKvException.builder(ErrorCode.INPUT_MALFORMED)
+                .sentence("The progress file " + path + " belongs to a different input: it covers " + covered
+                        + " records, and the first " + read + " of this input do not match")
+                .advice("Use the same input and options, or pass --restart to import from the beginning")
+                .build();
+    }
+
+    /** Forgets the progress of an earlier run. */
+    void discard() {
+        discarded = true;
+        delete();
     }
 
     /** Whether it is time to save. */
@@ -92,9 +108,10 @@ final class ProgressFile {
         }
     }
 
-    /** Whether running the import again would resume it. */
-    boolean kept() {
-        return path != null && !unwritable;
+    /** The file from which the next run would resume; null if there is none. */
+    @Nullable
+    Path saved() {
+        return savedRecords > 0 ? path : null;
     }
 
     /** Deletes the file after a complete import. */
@@ -106,7 +123,7 @@ final class ProgressFile {
             Files.deleteIfExists(path);
         } catch (IOException e) {
             warn.accept("The progress file " + path + " cannot be deleted (" + e
-                    + "). Delete it before you import the same input again, or its records would be skipped.");
+                    + "). Pass --restart when you import the same input again, or its records would be skipped.");
         }
     }
 }

@@ -1,2 +1,2 @@
-/** Bulk import and export as JSON lines or tab-separated values, with digests for comparing data sets. */
+/** Bulk import and export as JSON, CSV or TSV, with digests for comparing data sets. */
 package io.ringkv.cli.transfer;

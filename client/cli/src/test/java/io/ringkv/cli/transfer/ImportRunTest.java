@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.cli.MemoryClient;
-import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.ErrorCode;
@@ -138,10 +137,9 @@ final class ImportRunTest {
 
     private ImportRun.Summary run(String input, @Nullable Path progress) throws IOException, InterruptedException {
         ProgressFile file = new ProgressFile(progress, () -> client.cluster, warnings::add, this::tick);
-        ProgressLine bar = new ProgressLine("import", 0, false, 0, text -> {});
-        try (LineReader lines = new LineReader(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
-            return new ImportRun(client, WriteOptions.defaults(), 256, TransferFormat.TSV, file, bar, this::tick)
-                    .run(lines);
+        try (ImportInput in = ImportInput.of(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)))) {
+            ImportReader reader = ImportReader.of(in, "-", new ImportOptions(), new InputMessages(warnings::add));
+            return new ImportRun(client, WriteOptions.defaults(), 256, file, records -> {}).run(reader);
         }
     }
 

@@ -59,7 +59,7 @@ final class TransferCommandsTest {
         client.put(Bytes.wrap(new byte[] {(byte) 0xfe, 0}), Bytes.wrap(new byte[] {(byte) 0xff}))
                 .join();
         client.put(Bytes.utf8("text"), Bytes.utf8("a\nb")).join();
-        for (String name : new String[] {"all.jsonl", "all.tsv"}) {
+        for (String name : new String[] {"all.jsonl", "all.tsv", "all.csv", "all.json", "all.tsv.gz"}) {
             Path file = directory.resolve(name);
             MemoryClient other = new MemoryClient();
 
@@ -92,11 +92,59 @@ final class TransferCommandsTest {
 
         assertThat(cut.exitCode()).isEqualTo(5);
         assertThat(cut.out()).startsWith("acknowledged 40 records");
+        assertThat(cut.err()).contains("Run the same import again", "input.jsonl.progress", "--restart");
+        assertThat(resumed.err()).contains("input.jsonl.progress");
         assertThat(resumed.exitCode()).as(resumed.err()).isZero();
         assertThat(resumed.out()).startsWith("imported 100 records (40 of them by an earlier run)");
         assertThat(digest(resumed.out()))
                 .isEqualTo(digest(CommandRun.of(client, "export").err()));
         assertThat(directory.resolve("input.jsonl.progress")).doesNotExist();
+    }
+
+    @Test
+    void restartIgnoresTheProgressFile() throws IOException {
+        Path input = input(100);
+        client.writesLeft = 40;
+        CommandRun.of(client, "import", input.toString());
+        client.data.clear();
+        client.writesLeft = 100;
+
+        CommandRun run = CommandRun.of(client, "import", input.toString(), "--restart");
+
+        assertThat(run.out()).startsWith("imported 100 records  digest");
+        assertThat(client.data).hasSize(100);
+        assertThat(CommandRun.of(client, "import", input.toString(), "--restart", "--progress-file", input.toString())
+                        .exitCode())
+                .isEqualTo(2);
+        assertThat(input).exists();
+    }
+
+    @Test
+    void aFileWithALateErrorIsNotWrittenAtAll() throws IOException {
+        Path input = input(100);
+        Files.writeString(input, Files.readString(input) + "{\"key\":\"\",\"value\":\"b\"}\n");
+
+        CommandRun run = CommandRun.of(client, "import", input.toString());
+
+        assertThat(run.exitCode()).isEqualTo(2);
+        assertThat(run.err()).contains("Line 101", "Nothing was written").doesNotContain("again");
+        assertThat(client.data).isEmpty();
+        assertThat(directory).isDirectoryNotContaining("glob:**.progress");
+    }
+
+    @Test
+    void aDryRunShowsTheRecordsAndTheDigestButWritesNothing() {
+        String table = "key;value\nx;\u001b[2J\n";
+
+        CommandRun text = CommandRun.withInput(client, table, "import", "-", "--dry-run");
+        CommandRun json = CommandRun.withInput(client, table, "import", "-", "--dry-run", "-o", "jsonl");
+
+        assertThat(client.data).isEmpty();
+        assertThat(text.out()).contains("semicolon", "would import 1 records").doesNotContain("\u001b");
+        assertThat(json.out()).contains("\"records\":1", "\"first\":[{\"key\":\"x\"");
+        assertThat(digest(text.out()))
+                .isEqualTo(digest(
+                        CommandRun.withInput(client, table, "import", "-").out()));
     }
 
     @Test
@@ -126,7 +174,7 @@ final class TransferCommandsTest {
         CommandRun refused = CommandRun.of(other, "import", input.toString());
 
         assertThat(refused.exitCode()).isEqualTo(2);
-        assertThat(refused.err()).contains("into another cluster").contains("Delete it", "--progress-file");
+        assertThat(refused.err()).contains("into another cluster").contains("--restart", "--progress-file");
         assertThat(other.data).isEmpty();
         client.writesLeft = 60;
         assertThat(CommandRun.of(client, "import", input.toString()).exitCode()).isZero();
@@ -142,7 +190,10 @@ final class TransferCommandsTest {
                 client, good + "{\"key\":\"c\",\"value\":\"" + "x".repeat(2 << 20) + "\"}\n", "import", "-");
 
         assertThat(noKey.exitCode()).isEqualTo(2);
-        assertThat(noKey.err()).startsWith("KEY_EMPTY: Line 2 ").contains("The first 1 records");
+        assertThat(noKey.err())
+                .startsWith("KEY_EMPTY: Line 2 ")
+                .contains("The first 1 records")
+                .doesNotContain("again");
         assertThat(large.exitCode()).isEqualTo(9);
         assertThat(large.err()).startsWith("VALUE_TOO_LARGE: Line 2 ");
     }
@@ -175,7 +226,7 @@ final class TransferCommandsTest {
 
         assertThat(whole.exitCode()).as(whole.err()).isZero();
         assertThat(cut.exitCode()).isEqualTo(5);
-        assertThat(cut.err()).containsOnlyOnce("cannot be written").doesNotContain("resumes where it stopped");
+        assertThat(cut.err()).containsOnlyOnce("cannot be written").doesNotContain("resumes");
     }
 
     /** If the pipe were replaced by a file, its reader would wait indefinitely. */

@@ -80,6 +80,11 @@ final class ArchitectureRules {
                 List.of("server.storage.mapdb.."),
                 "the store can be replaced");
         fence(
+                "csv-only-in-transfer",
+                List.of("de.siegmar.."),
+                List.of("cli.transfer.."),
+                "tables are read in one place");
+        fence(
                 "yaml-only-in-configuration",
                 List.of("org.snakeyaml.."),
                 List.of("process.config.."),

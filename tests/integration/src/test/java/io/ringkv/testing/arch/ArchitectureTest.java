@@ -29,6 +29,7 @@ final class ArchitectureTest {
             Map.entry("process-is-shared", List.of("process.NamesClient")),
             Map.entry("ratis-only-in-adapters", List.of("server.frontend.UsesRatis")),
             Map.entry("mapdb-only-in-its-store", List.of("server.storage.UsesMapDb")),
+            Map.entry("csv-only-in-transfer", List.of("client.UsesCsv")),
             Map.entry("yaml-only-in-configuration", List.of("client.UsesYaml")),
             Map.entry("pure-packages-have-no-clock-or-randomness", inEachPurePackage("Acts.monotonicTime")),
             Map.entry(

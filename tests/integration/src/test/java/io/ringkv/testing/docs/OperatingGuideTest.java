@@ -27,6 +27,7 @@ final class OperatingGuideTest {
             "docs/cli.md",
             "docs/deploying.md",
             "docs/sizing.md",
+            "docs/import-export.md",
             "docs/operating.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",
