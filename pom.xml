@@ -24,6 +24,7 @@
     <module>client/shaded</module>
     <module>client/cli</module>
     <module>ratis-kv/runtime</module>
+    <module>ratis-kv/gateway</module>
     <module>ratis-kv/server</module>
     <module>shard-manager</module>
     <module>tests/testkit</module>
@@ -136,6 +137,11 @@
         <artifactId>ringkv-client</artifactId>
         <version>${project.version}</version>
         <type>test-jar</type>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-gateway</artifactId>
+        <version>${project.version}</version>
       </dependency>
       <dependency>
         <groupId>io.ringkv</groupId>

@@ -18,6 +18,10 @@
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-gateway</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.ringkv</groupId>
       <artifactId>ringkv-runtime</artifactId>
     </dependency>
 

@@ -19,6 +19,10 @@
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
+      <artifactId>ringkv-gateway</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.ringkv</groupId>
       <artifactId>ringkv-runtime</artifactId>
     </dependency>
     <dependency>

@@ -1,5 +1,6 @@
 package io.ringkv.process;
 
+import java.util.Map;
 import io.ringkv.file.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -24,11 +25,14 @@ public final class RunFile implements AutoCloseable {
      * Writes the file.
      *
      * @param kind the key of the id: {@code server} or {@code manager}
+     * @param more the addresses of further ports, by name
      */
-    public static RunFile write(Path directory, String kind, String id, ProcessAddresses addresses) throws IOException {
+    public static RunFile write(Path directory, String kind, String id, ProcessAddresses addresses, Map<String, String> more) throws IOException {
+        StringBuilder further = new StringBuilder();
+        more.forEach((name, address) -> further.append("\",\"" + name + "\":\"" + address));
         String text = "{\"pid\":" + ProcessHandle.current().pid() + ",\"" + kind + "\":\"" + id + "\",\"client\":\""
                 + addresses.client() + "\",\"peer\":\"" + addresses.peer() + "\",\"raft\":\"" + addresses.raft()
-                + "\"}\n";
+                + further + "\"}\n";
         Path path = directory.resolve(NAME);
         DurableFiles.replace(path, text.getBytes(StandardCharsets.UTF_8));
         return new RunFile(path);

@@ -1,5 +1,6 @@
 package io.ringkv.manager.main;
 
+import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
@@ -32,6 +33,7 @@ import java.util.function.Supplier;
  * @param electionTimeoutMaxMillis upper bound of that time, which is random
  * @param freeSpaceMinBytes the log is not opened with less free space than this
  * @param eventLoops makes the loops of all connections; they end with the process
+ * @param gateway settings of the HTTP, JSON lines and Redis ports
  * @param stopTimeoutMillis how long handing leadership away may take when the process stops
  */
 public record ManagerConfig(
@@ -49,6 +51,7 @@ public record ManagerConfig(
         int electionTimeoutMaxMillis,
         long freeSpaceMinBytes,
         Supplier<EventLoops> eventLoops,
+        GatewayConfig gateway,
         long stopTimeoutMillis) {
 
     private static final LivenessLimits DEFAULT_LIVENESS = new LivenessLimits(500, 3_000, 60_000);
@@ -92,6 +95,7 @@ public record ManagerConfig(
                 1_000,
                 64L << 20,
                 () -> EventLoops.start(1, "manager-loop"),
+                GatewayConfig.DEFAULTS,
                 3_000);
     }
 
@@ -193,6 +197,7 @@ public record ManagerConfig(
                     electionTimeoutMaxMillis,
                     original.freeSpaceMinBytes,
                     eventLoops,
+                    original.gateway,
                     original.stopTimeoutMillis);
         }
     }

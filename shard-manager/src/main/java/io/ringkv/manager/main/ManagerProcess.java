@@ -1,5 +1,9 @@
 package io.ringkv.manager.main;
 
+import io.ringkv.manager.state.BootstrapRecord;
+import java.util.List;
+import java.util.ArrayList;
+import io.ringkv.gateway.Gateway;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.common.error.ErrorCode;
@@ -97,6 +101,7 @@ public final class ManagerProcess implements AutoCloseable {
     private final ChannelCache channels;
     private final ScheduledExecutorService controlThread;
     private final ManagerAddressBook book = new ManagerAddressBook();
+    private final Gateway gateway;
     private final boolean hasMoved;
     private volatile boolean stopsCleanly;
     private volatile @Nullable ManagerRecord address;
@@ -163,7 +168,7 @@ public final class ManagerProcess implements AutoCloseable {
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
         Threads.repeat(controlThread, raft::tend, TEND_MILLIS);
         membership.resume();
-        closing.add(RunFile.write(directory.path(), "manager", self().id().toString(), ProcessAddresses.of(self())));
+        this.gateway = openGateway();
     }
 
     /**
@@ -348,6 +353,26 @@ public final class ManagerProcess implements AutoCloseable {
         }
     }
 
+    private Gateway openGateway() throws IOException {
+        Gateway.Owner owner = new Gateway.Owner(
+                config.listenHost(),
+                HostPort.parse(self().clientAddress()),
+                config.ports().client() == 0,
+                Runtime.getRuntime().maxMemory(),
+                loops,
+                maps);
+        Gateway opened = closing.add(new Gateway(config.gateway(), owner));
+        List<String> neighbours = new ArrayList<>(KnownAddresses.read(directory.path()).all());
+        BootstrapRecord first = directory.identity().bootstrapRecord();
+        if (first != null) {
+            first.managers().forEach(manager -> neighbours.add(manager.clientAddress()));
+        }
+        opened.open(neighbours);
+        closing.add(RunFile.write(
+                directory.path(), "manager", self().id().toString(), ProcessAddresses.of(self()), opened.addresses()));
+        return opened;
+    }
+
     private String advertised(int port) {
         return new HostPort(config.advertiseHost(), port).toString();
     }
@@ -364,6 +389,11 @@ public final class ManagerProcess implements AutoCloseable {
             throw new RingKvException(ErrorCode.STARTING, "This manager is starting");
         }
         return known == null ? own : ProcessAddresses.of(own).applyTo(known);
+    }
+
+    /** Its HTTP, JSON lines and Redis ports. */
+    public Gateway gateway() {
+        return gateway;
     }
 
     /** The state of the cluster as far as this manager has applied its log. */

@@ -1,5 +1,6 @@
 package io.ringkv.manager.main;
 
+import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.membership.roster.RosterLimits;
@@ -223,7 +224,7 @@ public final class ManagerSettings {
 
     /** All settings, in the order of the configuration file. */
     public static Settings all() {
-        return ALL;
+        return ALL.plus(GatewayConfig.SETTINGS);
     }
 
     /**
@@ -252,6 +253,7 @@ public final class ManagerSettings {
                 (int) config.get(ELECTION_TIMEOUT_MAX).toMillis(),
                 config.get(FREE_SPACE_MIN).bytes(),
                 () -> EventLoops.start(config.get(EVENT_LOOP_THREADS), "manager-loop"),
+                GatewayConfig.of(config),
                 config.get(STOP_TIMEOUT).toMillis());
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.ProcessSettings;
@@ -42,6 +43,7 @@ import java.util.function.Supplier;
  * @param snapshotBytesPerSecond maximum total rate at which this server sends snapshots
  * @param freshnessMillis how often each replica's staleness bound is refreshed
  * @param disk disk usage at which writes that add data are rejected
+ * @param gateway settings of the HTTP, JSON lines and Redis ports
  * @param memory how this server divides its memory
  */
 public record ServerConfig(
@@ -66,6 +68,7 @@ public record ServerConfig(
         long snapshotBytesPerSecond,
         int freshnessMillis,
         DiskWatermarks disk,
+        GatewayConfig gateway,
         MemoryBudget memory) {
     /**
      * One stalled shard must not use up all of a stream's credit, so that the stream keeps working for other shards.
@@ -161,6 +164,7 @@ public record ServerConfig(
                 DiskWatermarks.of(
                         config.get(ServerSettings.DISK_READ_ONLY),
                         config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()),
+                GatewayConfig.of(config),
                 memory);
     }
 

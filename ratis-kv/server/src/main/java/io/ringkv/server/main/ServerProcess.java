@@ -1,5 +1,7 @@
 package io.ringkv.server.main;
 
+import java.util.List;
+import io.ringkv.gateway.Gateway;
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -123,6 +125,7 @@ public final class ServerProcess implements AutoCloseable {
     private final WriteBufferBudget writeBuffers;
     private final KvService kv;
     private final ManagerAgent agent;
+    private final Gateway gateway;
     private volatile ByteString cluster;
 
     private ServerProcess(ServerConfig config, ServerParts parts, CloseStack closing) throws IOException {
@@ -181,7 +184,7 @@ public final class ServerProcess implements AutoCloseable {
         closing.add(this::stopServing);
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
-        closing.add(RunFile.write(directory.path(), "server", identity.id().toString(), addresses));
+        this.gateway = openGateway(loops);
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
         clientListener.serve(
@@ -345,11 +348,29 @@ public final class ServerProcess implements AutoCloseable {
                 parts.instructed(host, maps::current),
                 new ServerVitals(disk, new ProcessHeap(config.memory(), host, writeBuffers), clock, wallClock),
                 maps,
-                new ShardMapFile(directory.path().resolve("shard-map")),
+                shardMapFile(),
                 contacts::reports,
                 loops,
                 clock,
                 new Membership()));
+    }
+
+    private Gateway openGateway(EventLoops loops) throws IOException {
+        Gateway.Owner owner = new Gateway.Owner(
+                config.listenHost(),
+                HostPort.parse(addresses.client()),
+                config.basePort() == 0,
+                config.memory().heapBytes(),
+                loops,
+                maps);
+        Gateway opened = closing.add(new Gateway(config.gateway(), owner));
+        opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
+        closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
+        return opened;
+    }
+
+    private ShardMapFile shardMapFile() {
+        return new ShardMapFile(directory.path().resolve("shard-map"));
     }
 
     private String advertised(int port) {
@@ -408,6 +429,11 @@ public final class ServerProcess implements AutoCloseable {
     /** This server's current shard map; null until the first one arrives. */
     public @Nullable ShardMap shardMap() {
         return maps.current().orElse(null);
+    }
+
+    /** Its HTTP, JSON lines and Redis ports. */
+    public Gateway gateway() {
+        return gateway;
     }
 
     /** Its replicas. */

@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
@@ -359,7 +360,7 @@ public final class ServerSettings {
 
     /** All settings, in the order of the configuration file. */
     public static Settings all() {
-        return ALL;
+        return ALL.plus(GatewayConfig.SETTINGS);
     }
 
     /** The number of event loops. By default they get half of the cores; the rest is left to Raft and the stores. */

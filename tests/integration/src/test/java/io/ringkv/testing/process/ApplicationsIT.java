@@ -38,6 +38,7 @@ final class ApplicationsIT {
             "ringkv-client", "client/library",
             "ringkv-client-shaded", "client/shaded",
             "ringkv-runtime", "ratis-kv/runtime",
+            "ringkv-gateway", "ratis-kv/gateway",
             "ringkv-server", "ratis-kv/server",
             "ringkv-manager", "shard-manager",
             "ringkv-testing", "tests/testkit");

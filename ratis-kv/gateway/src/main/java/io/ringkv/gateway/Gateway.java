@@ -1,0 +1,215 @@
+package io.ringkv.gateway;
+
+import io.netty.channel.Channel;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.BuildVersion;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ServerRecord;
+import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.gateway.http.HttpProtocol;
+import io.ringkv.gateway.http.OriginCheck;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.net.Acceptor;
+import io.ringkv.gateway.net.MemoryLimit;
+import io.ringkv.gateway.net.Protocol;
+import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The HTTP, JSON lines and Redis ports of one server or manager. They use the cluster through a Java client in this
+ * process, so any process takes any key. The client and the gateway's only thread start when they are first needed.
+ *
+ * <p>Threading: opened and closed by one thread; the rest may be called by any.
+ */
+public final class Gateway implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Gateway.class);
+    private static final int HTTP_OFFSET = 3;
+    private static final int PORT_MAX = 65_535;
+    private static final int HEAP_SHARE = 16;
+    private static final long MEMORY_BYTES_MIN = 16 << 20;
+
+    private final GatewayConfig config;
+    private final Owner owner;
+    private final EventLoops loop;
+    private final Acceptor acceptor;
+    private final Routes routes = new Routes();
+    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+    private volatile @Nullable RingKvClient client;
+    private boolean closed;
+
+    /**
+     * The process that a gateway belongs to.
+     *
+     * @param listenHost the address to listen on
+     * @param address its advertised client address, whose port is the base port
+     * @param anyPorts whether the base port was configured as 0
+     * @param heapBytes its memory budget
+     * @param loops its event loops
+     * @param maps its shard map
+     */
+    public record Owner(
+            String listenHost, HostPort address, boolean anyPorts, long heapBytes, EventLoops loops, ShardMapPublisher maps) {}
+
+    /** Opens no port yet. */
+    public Gateway(GatewayConfig config, Owner owner) {
+        this.config = config;
+        this.owner = owner;
+        this.loop = EventLoops.start(1, "gateway", owner.loops.connections());
+        MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
+        this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth());
+    }
+
+    /** The routes of the HTTP port, to which the process may add its own. */
+    public Routes routes() {
+        return routes;
+    }
+
+    /**
+     * The client of this process' cluster. Its futures complete on the gateway's event loop.
+     *
+     * @throws RingKvException SHUTTING_DOWN
+     */
+    public RingKvClient client() {
+        RingKvClient existing = client;
+        return existing == null ? connect() : existing;
+    }
+
+    private synchronized RingKvClient connect() {
+        if (closed) {
+            throw new RingKvException(ErrorCode.SHUTTING_DOWN, "This process is stopping");
+        }
+        RingKvClient existing = client;
+        if (existing == null) {
+            // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
+            existing = RingKvClient.connect(ClientOptions.builder()
+                    .endpoints(List.of(owner.address))
+                    .eventLoops(loop)
+                    .openRequestsMax(Integer.MAX_VALUE / 2)
+                    .openBytesMax(owner.heapBytes)
+                    .software("ringkv-gateway " + BuildVersion.withCommit())
+                    .build());
+            client = existing;
+        }
+        return existing;
+    }
+
+    /**
+     * Opens the ports. Call it after the process has opened its own, so that none of those is taken.
+     *
+     * @param neighbours the client addresses that other processes of the cluster had when this one last ran
+     * @throws RingKvException PORT_IN_USE for a port that was asked for
+     */
+    public void open(Collection<String> neighbours) {
+        List<String> hosts = new ArrayList<>(config.allowedHosts());
+        hosts.addAll(List.of(owner.listenHost, owner.address.host()));
+        OriginCheck origins = new OriginCheck(hosts);
+        Supplier<Protocol> http = () -> new HttpProtocol(routes, origins);
+        open("http", config.http(), http);
+        if (config.http().kind() == PortSetting.Kind.AUTO) {
+            openDefaultPort(http, neighbours);
+        }
+    }
+
+    private void open(String name, PortSetting setting, Supplier<Protocol> protocols) {
+        if (setting.kind() == PortSetting.Kind.FIXED || setting.kind() == PortSetting.Kind.RELATIVE) {
+            listen(name, setting.resolve(name + ".port", owner.address.port()), protocols);
+        }
+    }
+
+    /** The first release used three ports, so the next one may be the base port of a process that is not running. */
+    private void openDefaultPort(Supplier<Protocol> http, Collection<String> neighbours) {
+        int port = owner.address.port() + HTTP_OFFSET;
+        String problem = "The port " + port + " belongs to another process of the cluster";
+        if (port > PORT_MAX) {
+            problem = "The base port + " + HTTP_OFFSET + " is above " + PORT_MAX;
+        } else if (!neighbours.contains(advertised(port)) && !isInShardMap(advertised(port))) {
+            try {
+                leaveToItsOwner(listen("http", port, http), advertised(port), problem);
+                return;
+            } catch (RingKvException taken) {
+                problem = "The port " + port + " is in use";
+            }
+        }
+        if (owner.anyPorts) {
+            listen("http", 0, http);
+        } else {
+            warnWithoutHttp(problem);
+        }
+    }
+
+    private void leaveToItsOwner(Channel socket, String address, String problem) {
+        owner.maps.addListener(() -> {
+            if (isInShardMap(address) && addresses.remove("http", address)) {
+                var unused = socket.close();
+                warnWithoutHttp(problem);
+            }
+        });
+    }
+
+    private static void warnWithoutHttp(String problem) {
+        LOG.warn("event=http-disabled reason=\"{}\" advice=\"Set http.port to a free port\"", problem);
+    }
+
+    private boolean isInShardMap(String address) {
+        return owner.maps.current().filter(map -> clientAddresses(map).contains(address)).isPresent();
+    }
+
+    /** The client addresses of the managers and servers in a shard map. */
+    public static List<String> clientAddresses(ShardMap map) {
+        return Stream.concat(
+                        map.managers().stream().map(ManagerRecord::clientAddress),
+                        map.servers().stream()
+                                .filter(server -> server.state() != ServerState.REMOVED)
+                                .map(ServerRecord::clientAddress))
+                .toList();
+    }
+
+    private Channel listen(String name, int port, Supplier<Protocol> protocols) {
+        Channel socket = acceptor.listen(name, new HostPort(owner.listenHost, port), protocols);
+        String address = advertised(((InetSocketAddress) socket.localAddress()).getPort());
+        addresses.put(name, address);
+        LOG.info("event=gateway-listening protocol={} address={}", name, address);
+        return socket;
+    }
+
+    private String advertised(int port) {
+        return new HostPort(owner.address.host(), port).toString();
+    }
+
+    /** The advertised addresses of the open ports, under the names {@code http}, {@code json} and {@code resp}. */
+    public Map<String, String> addresses() {
+        return new TreeMap<>(addresses);
+    }
+
+    /** Closes the ports, waits briefly for the replies to the requests that were read, and closes the connections. */
+    @Override
+    public void close() {
+        acceptor.close();
+        RingKvClient existing;
+        synchronized (this) {
+            closed = true;
+            existing = client;
+        }
+        if (existing != null) {
+            existing.close();
+        }
+        loop.close();
+    }
+}

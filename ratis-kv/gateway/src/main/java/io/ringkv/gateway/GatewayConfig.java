@@ -1,0 +1,57 @@
+package io.ringkv.gateway;
+
+import io.ringkv.process.config.Config;
+import io.ringkv.process.config.Setting;
+import io.ringkv.process.config.SettingTypes;
+import io.ringkv.process.config.Settings;
+import java.util.List;
+
+/**
+ * The settings of the gateway, which servers and managers share, and their values.
+ *
+ * @param http the HTTP port
+ * @param allowedHosts further names that the header Host may have
+ * @param pipelineDepth the most unanswered requests of a connection
+ */
+public record GatewayConfig(PortSetting http, List<String> allowedHosts, int pipelineDepth) {
+
+    private static final Setting<PortSetting> HTTP_PORT = Setting.of(
+            "http.port",
+            new PortSetting.Type(true),
+            PortSetting.AUTO,
+            "Port for HTTP. With auto it is the base port + 3, and if that port is taken, the process logs a warning and"
+                    + " runs without HTTP.");
+
+    private static final Setting<List<String>> ALLOWED_HOSTS = Setting.of(
+            "http.allowed-hosts",
+            SettingTypes.listOf(SettingTypes.text()),
+            List.of(),
+            "DNS names under which clients reach the HTTP port, such as kv.example.com or *.svc.cluster.local. IP"
+                    + " addresses, names without a dot, listen-host and advertise-host are always allowed. Other names"
+                    + " are refused, because a web page can point its own name at this host.");
+
+    private static final Setting<Integer> PIPELINE_DEPTH = Setting.of(
+                    "pipeline-depth",
+                    SettingTypes.integer(1, 1_024),
+                    128,
+                    "Maximum number of unanswered requests of a Redis or JSON lines connection. Those with a common key"
+                            + " take effect in order, and the others concurrently. With 1, all take effect in order.")
+            .withUnit("requests")
+            .withEffects("pipelining is slow", "one connection can delay the others");
+
+    /** All settings of the gateway. */
+    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, PIPELINE_DEPTH);
+
+    /** The default of every setting. */
+    public static final GatewayConfig DEFAULTS = of(Config.defaults(SETTINGS));
+
+    /** Copies the list. */
+    public GatewayConfig {
+        allowedHosts = List.copyOf(allowedHosts);
+    }
+
+    /** Reads the values from a configuration that includes {@link #SETTINGS}. */
+    public static GatewayConfig of(Config config) {
+        return new GatewayConfig(config.get(HTTP_PORT), config.get(ALLOWED_HOSTS), config.get(PIPELINE_DEPTH));
+    }
+}

@@ -1,0 +1,194 @@
+package io.ringkv.gateway.http;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpRequestDecoder;
+import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.LastHttpContent;
+import io.netty.handler.codec.http.TooLongHttpHeaderException;
+import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.util.ReferenceCountUtil;
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.gateway.json.Json;
+import io.ringkv.gateway.net.Call;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.Protocol;
+import io.ringkv.gateway.net.Reservation;
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** HTTP/1.1 on one connection. Pipelined requests run one after the other. */
+public final class HttpProtocol implements Protocol {
+    /** Room for several keys of the largest size, percent-encoded. */
+    private static final int LINE_BYTES_MAX = 32 << 10;
+
+    private static final int HEADER_BYTES_MAX = 16 << 10;
+    private static final int IDLE_SECONDS = 60;
+    private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+    private static final Pattern AUTHORITY = Pattern.compile("(?i)^https?://[^/?]*");
+
+    private final Routes routes;
+    private final OriginCheck origins;
+    private final Decoder decoder = new Decoder();
+    private @Nullable HttpRequest head;
+    private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+
+    /** The status of the refusal that ends this connection, if its code does not determine it. */
+    private int refusalStatus;
+
+    /** Starts a connection. */
+    public HttpProtocol(Routes routes, OriginCheck origins) {
+        this.routes = routes;
+        this.origins = origins;
+    }
+
+    @Override
+    public @Nullable Call next(ByteBuf input, boolean ended) {
+        while (input.isReadable()) {
+            int before = input.readableBytes();
+            List<Object> parts = decoder.step(input);
+            Call call = null;
+            try {
+                for (Object part : parts) {
+                    call = take((HttpObject) part);
+                }
+            } finally {
+                parts.forEach(ReferenceCountUtil::release);
+            }
+            if (call != null || (parts.isEmpty() && input.readableBytes() == before)) {
+                return call;
+            }
+        }
+        return null;
+    }
+
+    private @Nullable Call take(HttpObject part) {
+        if (part.decoderResult().isFailure()) {
+            throw unreadable(part.decoderResult().cause());
+        }
+        if (part instanceof HttpRequest request) {
+            head = request;
+            checkBody(HttpUtil.getContentLength(request, 0L));
+            String coding = String.join(",", request.headers().getAll("Transfer-Encoding"));
+            if (!coding.isEmpty() && !coding.equalsIgnoreCase("chunked")) {
+                throw Failures.invalid("The Transfer-Encoding " + Failures.quoted(coding) + " is not chunked");
+            }
+            return HttpUtil.is100ContinueExpected(request) ? Call.of(CONTINUE) : null;
+        }
+        ByteBuf content = ((HttpContent) part).content();
+        checkBody((long) body.size() + content.readableBytes());
+        body.writeBytes(ByteBufUtil.getBytes(content));
+        if (!(part instanceof LastHttpContent)) {
+            return null;
+        }
+        Call call = new Exchange(Objects.requireNonNull(head), Bytes.wrap(body.toByteArray()));
+        head = null;
+        body = new ByteArrayOutputStream(0);
+        return call;
+    }
+
+    private static void checkBody(long bytes) {
+        if (bytes > Json.REQUEST_BYTES_MAX) {
+            throw new RingKvException(
+                    ErrorCode.FRAME_TOO_LARGE,
+                    "The body is longer than " + Json.REQUEST_BYTES_MAX + " bytes, which is the limit; a value may have "
+                            + Limits.MAX_VALUE_BYTES);
+        }
+    }
+
+    private RingKvException unreadable(Throwable cause) {
+        if (cause instanceof TooLongHttpLineException) {
+            refusalStatus = 414;
+            return new RingKvException(ErrorCode.FRAME_TOO_LARGE, "The request line is longer than " + LINE_BYTES_MAX + " bytes");
+        }
+        if (cause instanceof TooLongHttpHeaderException) {
+            refusalStatus = 431;
+            return new RingKvException(ErrorCode.FRAME_TOO_LARGE, "The headers are longer than " + HEADER_BYTES_MAX + " bytes");
+        }
+        return RingKvException.builder(ErrorCode.MALFORMED_FRAME)
+                .sentence("The request is not valid HTTP/1.1: " + Failures.quoted(String.valueOf(cause.getMessage())))
+                .advice("This is the HTTP port, without TLS; check the port number and the URL's encoding")
+                .build();
+    }
+
+    @Override
+    public byte[] refusal(RingKvException reason) {
+        int status = reason.code() == ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED ? 408 : refusalStatus;
+        return (status == 0 ? Response.error(reason) : Response.error(status, reason)).encode(true, "close");
+    }
+
+    @Override
+    public int idleSeconds() {
+        return IDLE_SECONDS;
+    }
+
+    private final class Exchange implements Call {
+        private final HttpRequest request;
+        private final Bytes content;
+
+        Exchange(HttpRequest request, Bytes content) {
+            this.request = request;
+            this.content = content;
+        }
+
+        @Override
+        public boolean isLast() {
+            return !HttpUtil.isKeepAlive(request);
+        }
+
+        @Override
+        public CompletableFuture<byte[]> run(Reservation memory) {
+            boolean isHead = request.method().name().equals("HEAD");
+            String method = isHead ? "GET" : request.method().name();
+            String[] target = AUTHORITY.matcher(request.uri()).replaceFirst("").split("\\?", 2);
+            Request parsed = new Request(
+                    method, target[0], target.length > 1 ? target[1] : "", "", request.headers(), content, memory);
+            String connection = isLast() ? "close" : request.protocolVersion().isKeepAliveDefault() ? "" : "keep-alive";
+            return CompletableFuture.completedFuture(parsed)
+                    .thenCompose(checked -> {
+                        origins.check(checked);
+                        return routes.handle(checked);
+                    })
+                    .exceptionally(failure -> Response.error(Failures.of(failure)))
+                    .thenApply(response -> response.encode(!isHead, connection));
+        }
+
+        @Override
+        public boolean isRead() {
+            return request.method().name().equals("GET");
+        }
+    }
+
+    /** Netty's decoder, called step by step instead of from a channel, so that it parses no further than is needed. */
+    private static final class Decoder extends HttpRequestDecoder {
+        Decoder() {
+            super(new HttpDecoderConfig()
+                    .setMaxInitialLineLength(LINE_BYTES_MAX)
+                    .setMaxHeaderSize(HEADER_BYTES_MAX));
+        }
+
+        @SuppressWarnings("NullAway") // Decoding does not use the context.
+        List<Object> step(ByteBuf input) {
+            List<Object> parts = new ArrayList<>(2);
+            try {
+                decode(null, input, parts);
+            } catch (Exception e) {
+                throw new RingKvException(ErrorCode.MALFORMED_FRAME, "The request is not valid HTTP/1.1", e);
+            }
+            return parts;
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package io.ringkv.gateway.json;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Converts between JSON text and trees of maps, lists, strings, numbers and booleans. As in the output of the commands,
+ * whole numbers beyond 2^53 are written as strings, and bytes as text if they are UTF-8 and otherwise as base64.
+ */
+public final class Json {
+    /** The longest JSON request: the largest batch in base64. */
+    public static final int REQUEST_BYTES_MAX = 4 << 20;
+
+    private static final int DEPTH_MAX = 8;
+
+    /** Enough for the largest batch. It keeps the tree about as small as the text. */
+    private static final int VALUES_MAX = 4_096;
+
+    private static final long LARGEST_EXACT = 1L << 53;
+
+    /** Field names are not cached, because clients choose them. */
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+            .build();
+
+    private int values;
+
+    private Json() {}
+
+    /** Returns a new top-level object. */
+    public static Map<String, Object> document() {
+        Map<String, Object> document = new LinkedHashMap<>();
+        document.put("schema", "v1");
+        return document;
+    }
+
+    /** Returns the document of an error. */
+    public static Map<String, Object> error(RingKvException failure) {
+        Map<String, Object> error = new LinkedHashMap<>();
+        error.put("code", failure.code().name());
+        error.put("number", failure.number());
+        error.put("message", String.valueOf(failure.getMessage()));
+        error.put("applied", failure.code().effect().text());
+        if (failure.retryAfterMillis() > 0) {
+            error.put("retryAfterMillis", failure.retryAfterMillis());
+        }
+        if (!failure.details().isEmpty()) {
+            error.put("details", failure.details());
+        }
+        Map<String, Object> document = document();
+        document.put("error", error);
+        return document;
+    }
+
+    /** Adds bytes as a field; if they are not UTF-8, as base64 with a second field that says so. */
+    public static void putBytes(Map<String, Object> object, String field, String encodingField, Bytes bytes) {
+        Optional<String> text = bytes.asUtf8();
+        object.put(field, text.orElseGet(() -> Base64.getEncoder().encodeToString(bytes.toByteArray())));
+        if (text.isEmpty()) {
+            object.put(encodingField, "base64");
+        }
+    }
+
+    /** Writes the tree as one line of UTF-8, with its line end. Objects of other types are written as their text. */
+    public static byte[] line(Object tree) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        try (JsonGenerator json = FACTORY.createGenerator(out)) {
+            write(json, tree);
+            json.writeRaw('\n');
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return out.toByteArray();
+    }
+
+    private static void write(JsonGenerator json, @Nullable Object node) throws IOException {
+        if (node == null) {
+            json.writeNull();
+        } else if (node instanceof Map<?, ?> map) {
+            json.writeStartObject();
+            for (Map.Entry<?, ?> field : map.entrySet()) {
+                json.writeFieldName(String.valueOf(field.getKey()));
+                write(json, field.getValue());
+            }
+            json.writeEndObject();
+        } else if (node instanceof Iterable<?> list) {
+            json.writeStartArray();
+            for (Object element : list) {
+                write(json, element);
+            }
+            json.writeEndArray();
+        } else if (node instanceof Boolean flag) {
+            json.writeBoolean(flag);
+        } else if (node instanceof Double number) {
+            json.writeNumber(number);
+        } else if (node instanceof Number whole && -LARGEST_EXACT <= whole.longValue() && whole.longValue() <= LARGEST_EXACT) {
+            json.writeNumber(whole.longValue());
+        } else {
+            json.writeString(node.toString());
+        }
+    }
+
+    /**
+     * Reads one JSON object in UTF-8. Fields that are null are left out, and whole numbers become {@link BigInteger}.
+     *
+     * @throws RingKvException INPUT_MALFORMED
+     */
+    public static Map<String, Object> parse(Bytes utf8) {
+        String text = utf8.asUtf8().orElseThrow(() -> malformed("is not valid UTF-8"));
+        try (JsonParser json = FACTORY.createParser(text.startsWith("\uFEFF") ? text.substring(1) : text)) {
+            if (json.nextToken() != JsonToken.START_OBJECT) {
+                throw malformed("is not an object");
+            }
+            Map<String, Object> object = new Json().readObject(json, 1);
+            if (json.nextToken() != null) {
+                throw malformed("continues after the object");
+            }
+            return object;
+        } catch (JsonProcessingException e) {
+            String where = e.getLocation() == null ? "" : " at character " + (e.getLocation().getCharOffset() + 1);
+            String why = e.getOriginalMessage().replaceFirst("(?s) \\((start marker|for \\w+ starting) at .*", "");
+            throw malformed("is malformed" + where + ": " + why.substring(0, Math.min(why.length(), 200)));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private Map<String, Object> readObject(JsonParser json, int depth) throws IOException {
+        Map<String, Object> object = new LinkedHashMap<>();
+        while (json.nextToken() != JsonToken.END_OBJECT) {
+            String name = json.currentName();
+            json.nextToken();
+            Object value = read(json, depth + 1);
+            if (value != null) {
+                object.put(name, value);
+            }
+        }
+        return object;
+    }
+
+    private @Nullable Object read(JsonParser json, int depth) throws IOException {
+        JsonToken token = json.currentToken();
+        if (++values > VALUES_MAX) {
+            throw malformed("has more than " + VALUES_MAX + " values");
+        }
+        if (token.isStructStart() && depth > DEPTH_MAX) {
+            throw malformed("is nested more than " + DEPTH_MAX + " levels deep");
+        }
+        if (token == JsonToken.START_ARRAY) {
+            List<@Nullable Object> list = new ArrayList<>();
+            while (json.nextToken() != JsonToken.END_ARRAY) {
+                list.add(read(json, depth + 1));
+            }
+            return list;
+        }
+        return switch (token) {
+            case START_OBJECT -> readObject(json, depth);
+            case VALUE_STRING -> json.getText();
+            case VALUE_NUMBER_INT -> json.getBigIntegerValue();
+            case VALUE_NUMBER_FLOAT -> json.getDoubleValue();
+            case VALUE_TRUE, VALUE_FALSE -> json.getBooleanValue();
+            default -> null;
+        };
+    }
+
+    private static RingKvException malformed(String problem) {
+        return RingKvException.builder(ErrorCode.INPUT_MALFORMED)
+                .sentence("The JSON text " + problem)
+                .advice("Send one JSON object")
+                .build();
+    }
+}

@@ -1,0 +1,131 @@
+package io.ringkv.gateway.net;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.file.ConnectionBudget;
+import io.ringkv.process.rpc.LimitedServerChannel;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The listening sockets of a gateway and their connections. The sockets use an event loop of the process. The connections
+ * have one of their own, whose thread starts with the first of them, so that their load does not delay the process.
+ */
+public final class Acceptor implements AutoCloseable {
+    /** Separate from the budget of the gRPC ports, which the clients of a gateway must not use up. */
+    private static final int PROCESS_CONNECTIONS = Math.max(32, ConnectionBudget.OF_PROCESS.allPorts() / 4);
+
+    private static final Semaphore PERMITS = new Semaphore(PROCESS_CONNECTIONS);
+
+    /** One busy port leaves room for the health checks on another. */
+    private static final int PORT_CONNECTIONS = Math.min(4_096, PROCESS_CONNECTIONS / 2);
+
+    /** So many further connections are told why they are refused; the rest is only closed. */
+    private static final int REFUSED_CONNECTIONS = 8;
+
+    private static final int READ_BYTES_MAX = 32 << 10;
+    private static final long DRAIN_MILLIS = 1_000;
+    private static final long DRAIN_CHECK_MILLIS = 5;
+
+    private final EventLoops listening;
+    private final EventLoops serving;
+    private final MemoryLimit memory;
+    private final int depth;
+    private final List<Channel> sockets = new CopyOnWriteArrayList<>();
+    private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+
+    /**
+     * Opens no port yet.
+     *
+     * @param serving exactly one loop, whose shutdown closes the connections
+     * @param depth the most unanswered requests of a connection
+     */
+    public Acceptor(EventLoops listening, EventLoops serving, MemoryLimit memory, int depth) {
+        this.listening = listening;
+        this.serving = serving;
+        this.memory = memory;
+        this.depth = depth;
+    }
+
+    /**
+     * Opens a port.
+     *
+     * @param name of the port, for error messages
+     * @throws RingKvException PORT_IN_USE
+     */
+    public Channel listen(String name, HostPort address, Supplier<Protocol> protocols) {
+        AtomicInteger open = new AtomicInteger();
+        ChannelFuture bound = new ServerBootstrap()
+                .group(listening.group(), serving.group())
+                .channelFactory(() -> new LimitedServerChannel(PORT_CONNECTIONS + REFUSED_CONNECTIONS, PERMITS))
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+                .childHandler(new ChannelInitializer<>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        accept(channel, protocols.get(), open);
+                    }
+                })
+                .bind(address.resolve())
+                .awaitUninterruptibly();
+        if (!bound.isSuccess()) {
+            throw new RingKvException(
+                    ErrorCode.PORT_IN_USE, "Cannot listen on the " + name + " port " + address, bound.cause());
+        }
+        sockets.add(bound.channel());
+        return bound.channel();
+    }
+
+    /** Every connection of every port is set up here. */
+    private void accept(Channel channel, Protocol protocol, AtomicInteger open) {
+        Connection connection = new Connection(channel, protocol, memory, depth);
+        channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 2_048, READ_BYTES_MAX));
+        channel.pipeline().addLast(connection);
+        connections.add(connection);
+        var unused = channel.closeFuture().addListener(closed -> {
+            connections.remove(connection);
+            open.decrementAndGet();
+        });
+        if (open.incrementAndGet() > PORT_CONNECTIONS) {
+            connection.refuse(new RingKvException(
+                    ErrorCode.TOO_MANY_CONNECTIONS, "The port has reached its limit of " + PORT_CONNECTIONS + " connections"));
+        }
+    }
+
+    /** Closes the ports, and waits up to 1 s for the replies to the requests that were read. */
+    @Override
+    public void close() {
+        sockets.forEach(socket -> socket.close().awaitUninterruptibly(DRAIN_MILLIS));
+        if (!connections.isEmpty()) {
+            CompletableFuture<@Nullable Void> drained = new CompletableFuture<>();
+            serving.next().execute(() -> drain(drained));
+            drained.completeOnTimeout(null, DRAIN_MILLIS, TimeUnit.MILLISECONDS).join();
+        }
+    }
+
+    private void drain(CompletableFuture<@Nullable Void> drained) {
+        connections.forEach(Connection::finish);
+        if (drained.isDone() || connections.stream().noneMatch(Connection::isBusy)) {
+            drained.complete(null);
+        } else {
+            var unused = serving.next().schedule(() -> drain(drained), DRAIN_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+}

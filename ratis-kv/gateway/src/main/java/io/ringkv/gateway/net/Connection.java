@@ -1,0 +1,272 @@
+package io.ringkv.gateway.net;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * One client connection of any protocol. It reads only as far as its {@link Pipeline} has room, the client takes the
+ * replies and the {@link MemoryLimit} allows, and it ends clients that stall.
+ *
+ * <p>Timeouts are counted in ticks of the event loop, so a pause of this process is not held against a client.
+ */
+public final class Connection extends ChannelInboundHandlerAdapter {
+    /** The time within which a request must arrive, from its first byte. */
+    static final int ARRIVAL_SECONDS = 10;
+
+    /** The time that a client may take no reply, or wait for memory. */
+    static final int STALL_SECONDS = 30;
+
+    /** Closing a socket with unread input resets it, which can destroy the last reply. So input is first skipped. */
+    private static final int LINGER_SECONDS = 2;
+
+    private static final int WRITE_BYTES = 64 << 10;
+
+    private final Channel channel;
+    private final Protocol protocol;
+    private final MemoryLimit memory;
+    private final MemoryLimit.Account account;
+    private final Pipeline pipeline;
+    private final ScheduledFuture<?> ticks;
+    private ByteBuf input = Unpooled.EMPTY_BUFFER;
+
+    /** What the protocol has consumed of a request that is not complete. */
+    private long partialBytes;
+
+    private long chargedInputBytes;
+    private long unwrittenBytes;
+    private boolean isScheduled;
+    private boolean inputEnded;
+    private boolean awaitsInput = true;
+    private boolean awaitsMemory;
+    private boolean closing;
+    private boolean lingering;
+    private int inputSeconds;
+    private int writeSeconds;
+    private int memorySeconds;
+    private int lingerSeconds;
+
+    /**
+     * Creates the last handler of a registered channel.
+     *
+     * @param depth the most unanswered requests
+     */
+    public Connection(Channel channel, Protocol protocol, MemoryLimit memory, int depth) {
+        this.channel = channel;
+        this.protocol = protocol;
+        this.memory = memory;
+        this.account = memory.new Account(this::schedule);
+        this.pipeline = new Pipeline(depth, protocol, account, channel.eventLoop(), this::schedule);
+        this.ticks = channel.eventLoop().scheduleWithFixedDelay(this::tick, 1, 1, TimeUnit.SECONDS);
+    }
+
+    /** Reads no further requests, and closes the connection after the replies to the earlier ones and this error. */
+    public void refuse(RingKvException reason) {
+        if (!closing) {
+            pipeline.add(Call.of(protocol.refusal(reason)), 0);
+            finish();
+        }
+    }
+
+    /** Reads no further requests, and closes the connection after the replies to the earlier ones. */
+    public void finish() {
+        closing = true;
+        schedule();
+    }
+
+    /** Whether a request is not answered yet. */
+    public boolean isBusy() {
+        return !pipeline.isEmpty() || unwrittenBytes > 0;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        ByteBuf bytes = (ByteBuf) message;
+        try {
+            if (!closing) {
+                inputSeconds = hasPartialRequest() ? inputSeconds : 0;
+                input = input.isReadable() ? input.discardReadBytes() : Unpooled.buffer(bytes.readableBytes());
+                input.writeBytes(bytes);
+                advance();
+            }
+        } finally {
+            bytes.release();
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event instanceof ChannelInputShutdownEvent) {
+            inputEnded = true;
+            schedule();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        if (!(cause instanceof IOException)) {
+            var unused = Failures.of(cause);
+        }
+        close();
+    }
+
+    @Override
+    public void channelUnregistered(ChannelHandlerContext context) {
+        ticks.cancel(false);
+        closing = true;
+        pipeline.close();
+        chargeInput();
+        account.close();
+    }
+
+    /** Deferred, so that the replies that arrive together leave in one write. */
+    private void schedule() {
+        if (!isScheduled) {
+            isScheduled = true;
+            channel.eventLoop().execute(() -> {
+                isScheduled = false;
+                advance();
+            });
+        }
+    }
+
+    private void advance() {
+        if (!channel.isOpen()) {
+            return;
+        }
+        write();
+        decode();
+        if (unwrittenBytes < Pipeline.CONNECTION_BYTES) {
+            pipeline.start();
+        }
+        account.settle(!pipeline.isEmpty());
+        channel.config().setAutoRead(!inputEnded && (closing || awaitsInput));
+        if (closing && !isBusy()) {
+            linger();
+        }
+    }
+
+    private void decode() {
+        awaitsInput = false;
+        awaitsMemory = false;
+        while (!closing && !awaitsInput && pipeline.hasRoom() && unwrittenBytes < Pipeline.CONNECTION_BYTES) {
+            chargeInput();
+            if (!account.allows(0)) {
+                awaitsMemory = true;
+                return;
+            }
+            try {
+                decodeOne();
+            } catch (RuntimeException e) {
+                refuse(Failures.of(e));
+            }
+        }
+        chargeInput();
+    }
+
+    private void decodeOne() {
+        int before = input.readableBytes();
+        Call call = protocol.next(input, inputEnded);
+        partialBytes += before - input.readableBytes();
+        if (call != null) {
+            pipeline.add(call, partialBytes);
+            partialBytes = 0;
+            inputSeconds = 0;
+            closing = call.isLast();
+        } else if (!inputEnded) {
+            awaitsInput = true;
+        } else if (hasPartialRequest()) {
+            throw new RingKvException(ErrorCode.INPUT_MALFORMED, "The input ends in the middle of a request");
+        } else {
+            closing = true;
+        }
+    }
+
+    private boolean hasPartialRequest() {
+        return partialBytes > 0 || input.isReadable();
+    }
+
+    private void chargeInput() {
+        if (closing || !input.isReadable()) {
+            input = Unpooled.EMPTY_BUFFER;
+        }
+        long bytes = closing ? 0 : partialBytes + input.capacity();
+        account.add(bytes - chargedInputBytes);
+        chargedInputBytes = bytes;
+    }
+
+    private void write() {
+        List<byte[]> replies = new ArrayList<>();
+        for (byte[] reply = pipeline.poll(); reply != null; reply = pipeline.poll()) {
+            replies.add(reply);
+        }
+        if (replies.isEmpty()) {
+            return;
+        }
+        memorySeconds = 0;
+        ByteBuf all = Unpooled.wrappedBuffer(replies.toArray(byte[][]::new));
+        unwrittenBytes += all.readableBytes();
+        account.add(all.readableBytes());
+        // In pieces, so that a client that takes a large reply slowly is seen to make progress.
+        while (all.isReadable()) {
+            int size = Math.min(WRITE_BYTES, all.readableBytes());
+            ByteBuf piece = channel.alloc().ioBuffer(size).writeBytes(all, size);
+            var unused = channel.write(piece).addListener(written -> wrote(size));
+        }
+        all.release();
+        channel.flush();
+    }
+
+    private void wrote(int bytes) {
+        unwrittenBytes -= bytes;
+        account.add(-bytes);
+        writeSeconds = 0;
+        schedule();
+    }
+
+    private void linger() {
+        if (inputEnded || !(channel instanceof DuplexChannel duplex)) {
+            close();
+        } else if (!lingering) {
+            lingering = true;
+            var unused = duplex.shutdownOutput();
+        }
+    }
+
+    private void tick() {
+        writeSeconds = unwrittenBytes > 0 ? writeSeconds + 1 : 0;
+        memorySeconds = awaitsMemory || pipeline.isStalled() ? memorySeconds + 1 : 0;
+        inputSeconds += awaitsInput ? 1 : 0;
+        if (writeSeconds > STALL_SECONDS || (lingering && ++lingerSeconds > LINGER_SECONDS)) {
+            close();
+        } else if (memorySeconds > STALL_SECONDS && pipeline.isStalled()) {
+            pipeline.refuseFirst(memory.refusal());
+        } else if (memorySeconds > STALL_SECONDS) {
+            refuse(memory.refusal());
+        } else if (inputSeconds > ARRIVAL_SECONDS && hasPartialRequest()) {
+            refuse(RingKvException.builder(ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED)
+                    .sentence("The request did not arrive completely within " + ARRIVAL_SECONDS + " s")
+                    .advice("Send it without pausing")
+                    .build());
+        } else if (protocol.idleSeconds() > 0 && inputSeconds > protocol.idleSeconds()) {
+            finish();
+        } else if (memorySeconds > 0) {
+            schedule();
+        }
+    }
+
+    private void close() {
+        var unused = channel.close();
+    }
+}

@@ -1,0 +1,27 @@
+package io.ringkv.gateway.net;
+
+import io.netty.buffer.ByteBuf;
+import io.ringkv.common.error.RingKvException;
+import org.jspecify.annotations.Nullable;
+
+/** Turns the bytes of one connection into calls. Runs on the connection's event loop. */
+public interface Protocol {
+
+    /**
+     * Consumes input up to the end of the next request.
+     *
+     * @param ended whether the client has finished sending
+     * @return null if the request is not complete
+     * @throws RingKvException if the input cannot be read any further; the connection is closed after the refusal
+     */
+    @Nullable
+    Call next(ByteBuf input, boolean ended);
+
+    /** Encodes an error as a reply. */
+    byte[] refusal(RingKvException reason);
+
+    /** The time after which a connection without requests is closed; 0 for never. */
+    default int idleSeconds() {
+        return 0;
+    }
+}

@@ -1,0 +1,15 @@
+package io.ringkv.gateway.net;
+
+import io.ringkv.common.error.RingKvException;
+
+/** The memory of one call. Use it only on the gateway's event loop. */
+@FunctionalInterface
+public interface Reservation {
+
+    /**
+     * Lets the call hold this many bytes in total, besides its request, until it ends.
+     *
+     * @throws RingKvException OVERLOADED if it may not; its reply is then dropped, and it is run again later
+     */
+    void need(long bytes);
+}
