@@ -102,20 +102,25 @@ final class ClusterClient implements RingKvClient {
                 .filter(token -> !token.equals(Operations.token(first)))
                 .distinct()
                 .toList();
-        OperationRequest request = new OperationRequest(
-                OperationType.OPERATION_TYPE_BATCH,
-                body,
-                new Target.Keys(Operations.token(first), otherTokens),
-                LINEARIZABLE,
-                false,
-                options.timeout());
-        return submit(new Call<>(request, Replies::batch));
+        Target target = new Target.Keys(Operations.token(first), otherTokens);
+        return write(OperationType.OPERATION_TYPE_BATCH, body, target, options, Replies::batch);
     }
 
     private <T> CompletableFuture<T> write(
             OperationType type, ByteString body, Bytes key, WriteOptions options, Replies.Reader<T> reader) {
+        return write(type, body, Target.key(Operations.token(key)), options, reader);
+    }
+
+    private <T> CompletableFuture<T> write(
+            OperationType type, ByteString body, Target target, WriteOptions options, Replies.Reader<T> reader) {
+        Bytes once = options.idempotencyKey().orElse(null);
         OperationRequest request = new OperationRequest(
-                type, body, Target.key(Operations.token(key)), LINEARIZABLE, false, options.timeout());
+                once == null ? type : OperationType.OPERATION_TYPE_IDEMPOTENT,
+                once == null ? body : Operations.idempotent(once, type, body),
+                target,
+                LINEARIZABLE,
+                false,
+                options.timeout());
         return submit(new Call<>(request, reader));
     }
 

@@ -1,5 +1,10 @@
 package io.ringkv.client;
 
+import java.security.NoSuchAlgorithmException;
+import java.security.MessageDigest;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.IdempotentOp;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.limit.LimitChecks;
@@ -76,6 +81,22 @@ final class Operations {
         ByteString body = batch.toOperation().toByteString();
         LimitChecks.checkOperationBytes(body.size());
         return body;
+    }
+
+    /** Wraps a write. The field that holds it has the number of its type. */
+    static ByteString idempotent(Bytes key, OperationType type, ByteString body) {
+        byte[] digest;
+        try {
+            digest = MessageDigest.getInstance("SHA-256").digest(key.array());
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+        UnknownFieldSet.Field write = UnknownFieldSet.Field.newBuilder().addLengthDelimited(body).build();
+        return IdempotentOp.newBuilder()
+                .setKeyDigest(ByteString.copyFrom(digest, 0, Limits.IDEMPOTENCY_DIGEST_BYTES))
+                .setUnknownFields(UnknownFieldSet.newBuilder().addField(type.getNumber(), write).build())
+                .build()
+                .toByteString();
     }
 
     static ByteString scan(ScanRequest request, Bytes start, int entries, int bytes) {

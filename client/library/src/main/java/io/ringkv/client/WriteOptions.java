@@ -1,5 +1,7 @@
 package io.ringkv.client;
 
+import java.util.Objects;
+import java.util.Optional;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import java.time.Duration;
@@ -9,8 +11,11 @@ import java.time.Duration;
  *
  * @param timeout the timeout, including retries; 1 ms to 5 min, default 5 s. The last fifth of it, at most 1 s, is
  *     reserved for querying the outcome of a write that got no reply.
+ * @param idempotencyKey makes a write apply once even if several clients send it, for example before and after a restart.
+ *     The shard keeps the result for an hour and returns it for a repetition; a different write with that key on that shard
+ *     fails with IDEMPOTENCY_KEY_REUSED. Needs feature level 2. Default: none
  */
-public record WriteOptions(Duration timeout) {
+public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey) {
 
     private static final WriteOptions DEFAULTS =
             new WriteOptions(Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS));
@@ -18,6 +23,12 @@ public record WriteOptions(Duration timeout) {
     /** @throws io.ringkv.common.error.RingKvException TIMEOUT_INVALID */
     public WriteOptions {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
+        Objects.requireNonNull(idempotencyKey, "idempotencyKey");
+    }
+
+    /** Creates options without an idempotency key. */
+    public WriteOptions(Duration timeout) {
+        this(timeout, Optional.empty());
     }
 
     /** Returns the default options. */
@@ -27,6 +38,11 @@ public record WriteOptions(Duration timeout) {
 
     /** Returns a copy with the given timeout. */
     public WriteOptions withTimeout(Duration changed) {
-        return new WriteOptions(changed);
+        return new WriteOptions(changed, idempotencyKey);
+    }
+
+    /** Returns a copy with the given idempotency key, which must be unique, such as a random UUID. */
+    public WriteOptions withIdempotencyKey(Bytes key) {
+        return new WriteOptions(timeout, Optional.of(key));
     }
 }

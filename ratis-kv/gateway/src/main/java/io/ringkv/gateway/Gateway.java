@@ -65,7 +65,12 @@ public final class Gateway implements AutoCloseable {
      * @param maps its shard map
      */
     public record Owner(
-            String listenHost, HostPort address, boolean anyPorts, long heapBytes, EventLoops loops, ShardMapPublisher maps) {}
+            String listenHost,
+            HostPort address,
+            boolean anyPorts,
+            long heapBytes,
+            EventLoops loops,
+            ShardMapPublisher maps) {}
 
     /** Opens no port yet. */
     public Gateway(GatewayConfig config, Owner owner) {
@@ -168,7 +173,10 @@ public final class Gateway implements AutoCloseable {
     }
 
     private boolean isInShardMap(String address) {
-        return owner.maps.current().filter(map -> clientAddresses(map).contains(address)).isPresent();
+        return owner.maps
+                .current()
+                .filter(map -> clientAddresses(map).contains(address))
+                .isPresent();
     }
 
     /** The client addresses of the managers and servers in a shard map. */

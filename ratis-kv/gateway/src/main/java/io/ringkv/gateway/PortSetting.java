@@ -62,7 +62,8 @@ public record PortSetting(Kind kind, int number) {
         int port = kind == Kind.FIXED ? number : basePort + number;
         if (port > PORT_MAX) {
             throw new RingKvException(
-                    ErrorCode.INVALID_CONFIG_VALUE, setting + " is +" + number + ", which is port " + port + "; the maximum is " + PORT_MAX);
+                    ErrorCode.INVALID_CONFIG_VALUE,
+                    setting + " is +" + number + ", which is port " + port + "; the maximum is " + PORT_MAX);
         }
         return port;
     }

@@ -1,11 +1,11 @@
 package io.ringkv.process;
 
-import java.util.Map;
 import io.ringkv.file.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 
 /**
  * Writes {@code run.json} in the data directory, from which scripts read the process id and the actual ports. The file
@@ -27,7 +27,9 @@ public final class RunFile implements AutoCloseable {
      * @param kind the key of the id: {@code server} or {@code manager}
      * @param more the addresses of further ports, by name
      */
-    public static RunFile write(Path directory, String kind, String id, ProcessAddresses addresses, Map<String, String> more) throws IOException {
+    public static RunFile write(
+            Path directory, String kind, String id, ProcessAddresses addresses, Map<String, String> more)
+            throws IOException {
         StringBuilder further = new StringBuilder();
         more.forEach((name, address) -> further.append("\",\"" + name + "\":\"" + address));
         String text = "{\"pid\":" + ProcessHandle.current().pid() + ",\"" + kind + "\":\"" + id + "\",\"client\":\""

@@ -1,7 +1,7 @@
 package io.ringkv.manager.main;
 
-import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.membership.roster.RosterLimits;

@@ -1,9 +1,5 @@
 package io.ringkv.manager.main;
 
-import io.ringkv.manager.state.BootstrapRecord;
-import java.util.List;
-import java.util.ArrayList;
-import io.ringkv.gateway.Gateway;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.common.error.ErrorCode;
@@ -14,6 +10,7 @@ import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.gateway.Gateway;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
@@ -35,6 +32,7 @@ import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
 import io.ringkv.manager.service.CoordinationService;
 import io.ringkv.manager.service.ManagerService;
+import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
@@ -58,6 +56,8 @@ import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -362,7 +362,8 @@ public final class ManagerProcess implements AutoCloseable {
                 loops,
                 maps);
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
-        List<String> neighbours = new ArrayList<>(KnownAddresses.read(directory.path()).all());
+        List<String> neighbours =
+                new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
         if (first != null) {
             first.managers().forEach(manager -> neighbours.add(manager.clientAddress()));

@@ -66,6 +66,8 @@ public enum ErrorCode {
             CONFIG,
             "A library has a version that RingKV was not checked against.",
             "Use only the libraries that came with this release of RingKV."),
+    IDEMPOTENCY_KEY_REUSED(
+            175, "The idempotency key was already used for a different request.", "Use a new key for each request."),
 
     NOT_FOUND(200, "The requested object does not exist.", "Check the name."),
     KEY_NOT_FOUND(201, "The key does not exist.", "Check the key if you expected it to exist."),
@@ -147,6 +149,10 @@ public enum ErrorCode {
             607,
             "The client has used up its retry budget.",
             "Find out why so many requests fail; start with ringkv status."),
+    TOO_MANY_IDEMPOTENCY_KEYS(
+            675,
+            "The shard has no room for the result of another write with an idempotency key.",
+            "Retry later; results are kept for an hour."),
 
     READ_ONLY(
             700,

@@ -86,6 +86,12 @@ public final class Limits {
      */
     public static final long ONE_SHOT_SESSION_IDLE_MILLIS = 10 * 60 * 1000L;
 
+    /** How long a shard keeps the result of a write with an idempotency key, in shard time. */
+    public static final long IDEMPOTENCY_MILLIS = 60 * 60 * 1000L;
+
+    /** The size of the digest that stands for an idempotency key. */
+    public static final int IDEMPOTENCY_DIGEST_BYTES = 16;
+
     /** The default timeout of a request. */
     public static final int DEFAULT_REQUEST_TIMEOUT_MILLIS = 5_000;
 

@@ -104,19 +104,21 @@ public final class HttpProtocol implements Protocol {
         if (bytes > Json.REQUEST_BYTES_MAX) {
             throw new RingKvException(
                     ErrorCode.FRAME_TOO_LARGE,
-                    "The body is longer than " + Json.REQUEST_BYTES_MAX + " bytes, which is the limit; a value may have "
-                            + Limits.MAX_VALUE_BYTES);
+                    "The body is longer than " + Json.REQUEST_BYTES_MAX
+                            + " bytes, which is the limit; a value may have " + Limits.MAX_VALUE_BYTES);
         }
     }
 
     private RingKvException unreadable(Throwable cause) {
         if (cause instanceof TooLongHttpLineException) {
             refusalStatus = 414;
-            return new RingKvException(ErrorCode.FRAME_TOO_LARGE, "The request line is longer than " + LINE_BYTES_MAX + " bytes");
+            return new RingKvException(
+                    ErrorCode.FRAME_TOO_LARGE, "The request line is longer than " + LINE_BYTES_MAX + " bytes");
         }
         if (cause instanceof TooLongHttpHeaderException) {
             refusalStatus = 431;
-            return new RingKvException(ErrorCode.FRAME_TOO_LARGE, "The headers are longer than " + HEADER_BYTES_MAX + " bytes");
+            return new RingKvException(
+                    ErrorCode.FRAME_TOO_LARGE, "The headers are longer than " + HEADER_BYTES_MAX + " bytes");
         }
         return RingKvException.builder(ErrorCode.MALFORMED_FRAME)
                 .sentence("The request is not valid HTTP/1.1: " + Failures.quoted(String.valueOf(cause.getMessage())))

@@ -20,7 +20,8 @@ public final class OriginCheck {
 
     /** @param allowedHosts names besides addresses and localhost; a leading {@code *} matches any beginning */
     public OriginCheck(List<String> allowedHosts) {
-        this.allowedHosts = allowedHosts.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
+        this.allowedHosts =
+                allowedHosts.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList();
     }
 
     /** @throws RingKvException FORBIDDEN */
@@ -35,7 +36,8 @@ public final class OriginCheck {
         String origin = request.header("Origin");
         String site = request.header("Sec-Fetch-Site");
         boolean isOwnOrigin = origin == null
-                || (host != null && (origin.equalsIgnoreCase("http://" + host) || origin.equalsIgnoreCase("https://" + host)));
+                || (host != null
+                        && (origin.equalsIgnoreCase("http://" + host) || origin.equalsIgnoreCase("https://" + host)));
         boolean isOwnSite = site == null || site.equals("same-origin") || site.equals("none") || isLink(request);
         if (!isOwnOrigin || !isOwnSite) {
             throw new RingKvException(ErrorCode.FORBIDDEN, "The request comes from a web page of another origin");
@@ -62,6 +64,7 @@ public final class OriginCheck {
                 || NetUtil.isValidIpV4Address(name)
                 || NetUtil.isValidIpV6Address(name)
                 || allowedHosts.stream()
-                        .anyMatch(known -> known.startsWith("*") ? name.endsWith(known.substring(1)) : name.equals(known));
+                        .anyMatch(known ->
+                                known.startsWith("*") ? name.endsWith(known.substring(1)) : name.equals(known));
     }
 }

@@ -23,7 +23,13 @@ import org.jspecify.annotations.Nullable;
  * @param memory to be asked before the handler holds much memory besides its response
  */
 public record Request(
-        String method, String path, String query, String variable, HttpHeaders headers, Bytes body, Reservation memory) {
+        String method,
+        String path,
+        String query,
+        String variable,
+        HttpHeaders headers,
+        Bytes body,
+        Reservation memory) {
 
     Request withVariable(String matched) {
         return new Request(method, path, query, matched, headers, body, memory);

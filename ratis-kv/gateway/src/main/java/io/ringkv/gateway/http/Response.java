@@ -98,7 +98,8 @@ public record Response(int status, Map<String, String> headers, byte[] body) {
             all.put("Connection", connection);
         }
         StringBuilder text = new StringBuilder("HTTP/1.1 " + HttpResponseStatus.valueOf(status) + "\r\n");
-        all.forEach((name, value) -> text.append(name).append(": ").append(value).append("\r\n"));
+        all.forEach(
+                (name, value) -> text.append(name).append(": ").append(value).append("\r\n"));
         byte[] head = text.append("\r\n").toString().getBytes(StandardCharsets.US_ASCII);
         byte[] whole = Arrays.copyOf(head, head.length + (withBody ? body.length : 0));
         System.arraycopy(body, 0, whole, head.length, whole.length - head.length);

@@ -112,7 +112,9 @@ public final class Json {
             json.writeBoolean(flag);
         } else if (node instanceof Double number) {
             json.writeNumber(number);
-        } else if (node instanceof Number whole && -LARGEST_EXACT <= whole.longValue() && whole.longValue() <= LARGEST_EXACT) {
+        } else if (node instanceof Number whole
+                && -LARGEST_EXACT <= whole.longValue()
+                && whole.longValue() <= LARGEST_EXACT) {
             json.writeNumber(whole.longValue());
         } else {
             json.writeString(node.toString());
@@ -136,7 +138,9 @@ public final class Json {
             }
             return object;
         } catch (JsonProcessingException e) {
-            String where = e.getLocation() == null ? "" : " at character " + (e.getLocation().getCharOffset() + 1);
+            String where = e.getLocation() == null
+                    ? ""
+                    : " at character " + (e.getLocation().getCharOffset() + 1);
             String why = e.getOriginalMessage().replaceFirst("(?s) \\((start marker|for \\w+ starting) at .*", "");
             throw malformed("is malformed" + where + ": " + why.substring(0, Math.min(why.length(), 200)));
         } catch (IOException e) {

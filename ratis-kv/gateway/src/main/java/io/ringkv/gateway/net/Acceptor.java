@@ -105,7 +105,8 @@ public final class Acceptor implements AutoCloseable {
         });
         if (open.incrementAndGet() > PORT_CONNECTIONS) {
             connection.refuse(new RingKvException(
-                    ErrorCode.TOO_MANY_CONNECTIONS, "The port has reached its limit of " + PORT_CONNECTIONS + " connections"));
+                    ErrorCode.TOO_MANY_CONNECTIONS,
+                    "The port has reached its limit of " + PORT_CONNECTIONS + " connections"));
         }
     }
 

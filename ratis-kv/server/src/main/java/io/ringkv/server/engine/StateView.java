@@ -36,8 +36,8 @@ record StateView(
     /**
      * Sizes of the state.
      *
-     * @param keys number of records
-     * @param dataBytes their bytes
+     * @param keys number of users' keys
+     * @param dataBytes bytes of all records
      * @param sessions number of sessions
      * @param sessionBytes what they count for
      * @param sessionOwners a live view, which may be ahead of this state
@@ -52,7 +52,7 @@ record StateView(
             Digest contents) {
         static Counts of(ShardState state) {
             return new Counts(
-                    state.keys(),
+                    state.keys() - state.idempotencyBuckets(),
                     state.dataBytes(),
                     state.sessions().size(),
                     state.sessions().bytes(),

@@ -24,6 +24,7 @@ final class RequestChecks {
                     OPERATION_TYPE_COMPARE_AND_SET,
                     OPERATION_TYPE_INCREMENT,
                     OPERATION_TYPE_BATCH,
+                    OPERATION_TYPE_IDEMPOTENT,
                     OPERATION_TYPE_GET,
                     OPERATION_TYPE_MULTI_GET,
                     OPERATION_TYPE_SCAN,

@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -150,6 +151,13 @@ final class RequestDispatcher {
         }
         if (meta == null) {
             return Refusal.of(ErrorCode.LEADER_NOT_READY, "The first entry of the shard is not applied yet");
+        }
+        if (type == OperationType.OPERATION_TYPE_IDEMPOTENT && meta.level() == FeatureLevel.LOWEST) {
+            // A replica of the first release would stop at this type.
+            return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence("An idempotency key needs feature level 2, and shard " + request.shard + " is at level 1")
+                    .advice("Run ringkv cluster upgrade")
+                    .build());
         }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {

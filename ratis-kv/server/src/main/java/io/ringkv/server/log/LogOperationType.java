@@ -19,6 +19,8 @@ public enum LogOperationType {
     INCREMENT(4, true),
     /** Several of the former, all or none. */
     BATCH(5, true),
+    /** One of the former, once per idempotency key. From level 2. */
+    IDEMPOTENT(6, true),
 
     /** Opens or finds the session of a client. */
     OPEN(64, false),
@@ -71,6 +73,6 @@ public enum LogOperationType {
 
     /** Whether it changes keys, and may therefore open its session on the way. */
     public boolean isWrite() {
-        return number <= BATCH.number;
+        return number <= IDEMPOTENT.number;
     }
 }

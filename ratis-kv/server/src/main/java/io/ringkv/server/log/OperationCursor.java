@@ -91,6 +91,15 @@ public final class OperationCursor {
         in.skip(bodyLength);
     }
 
+    /** Returns a cursor at an operation that is a part of this one's body. It has only a type and a body. */
+    public OperationCursor inner(LogOperationType innerType, int offset, int length) {
+        OperationCursor inner = new OperationCursor(bytes, bytes.length, 0);
+        inner.type = innerType;
+        inner.bodyOffset = offset;
+        inner.bodyLength = length;
+        return inner;
+    }
+
     int unread() {
         return in.remaining();
     }

@@ -1,7 +1,7 @@
 package io.ringkv.server.main;
 
-import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.Config;

@@ -4,7 +4,7 @@ package io.ringkv.server.shard;
  * Encodes the store's internal keys: kind byte, keyspace as varint, user key. Keys of one kind and keyspace are
  * contiguous, in unsigned byte order of the user key. The token is taken from the user key alone.
  *
- * <p>Only {@link #DATA} of keyspace 0 is in use; the other kinds are reserved so that they need no new format.
+ * <p>Only {@link #DATA} and {@link #IDEMPOTENCY} of keyspace 0 are in use; the other kinds are reserved so that they need no new format.
  */
 public final class InternalKey {
 
@@ -28,6 +28,8 @@ public final class InternalKey {
 
     /** Kind reserved for indexes. */
     public static final byte INDEX = 7;
+    /** Kind of the buckets of {@link IdempotencyRecords}. */
+    public static final byte IDEMPOTENCY = 8;
 
     /** Bytes before the user key of a data key in keyspace 0. */
     public static final int DATA_PREFIX_BYTES = 2;

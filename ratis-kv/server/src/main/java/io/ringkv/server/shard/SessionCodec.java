@@ -29,14 +29,17 @@ public final class SessionCodec {
                 .writeVarint(session.lastUsedMillis())
                 .writeVarint(session.resultCount());
         for (int i = 0; i < session.resultCount(); i++) {
-            StoredResult result = session.resultAt(i);
-            out.writeVarint(result.sequence())
+            writeResult(out, session.resultAt(i));
+        }
+        return out.toByteArray();
+    }
+
+    static void writeResult(ByteWriter out, StoredResult result) {
+        out.writeVarint(result.sequence())
                     .writeVarint(result.code().number())
                     .writeVarint(result.revision())
                     .writeVarint(result.number())
                     .writeVarint(result.failedIndex());
-        }
-        return out.toByteArray();
     }
 
     /**
@@ -72,7 +75,7 @@ public final class SessionCodec {
         table.restore(session, results);
     }
 
-    private static StoredResult readResult(ByteReader in) {
+    static StoredResult readResult(ByteReader in) {
         long sequence = in.readVarint();
         long code = in.readVarint();
         ErrorCode known = code == (int) code ? ErrorCode.ofNumber((int) code) : null;

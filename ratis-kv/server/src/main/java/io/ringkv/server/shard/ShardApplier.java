@@ -1,5 +1,6 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.server.log.LogOperationType;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.log.EntryFormatException;
@@ -36,6 +37,7 @@ public final class ShardApplier {
     private final ShardState state;
     private final RecordSource records;
     private final WriteExecutor executor;
+    private final IdempotencyRecords idempotency;
     private final ControlOperations control;
 
     private ChangeSet changes = ChangeSet.EMPTY;
@@ -50,6 +52,7 @@ public final class ShardApplier {
         this.state = state;
         this.records = records;
         this.executor = new WriteExecutor(this, intents);
+        this.idempotency = new IdempotencyRecords(this, executor);
         this.control = new ControlOperations(state);
     }
 
@@ -120,7 +123,7 @@ public final class ShardApplier {
             return refusal(ErrorCode.STALE_INCARNATION);
         }
         return switch (operation.type()) {
-            case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH -> write(operation, meta);
+            case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT -> write(operation, meta);
             case OPEN -> open(operation, meta);
             case CLOSE -> close(operation);
             case RESOLVE -> resolve(operation, meta);
@@ -151,8 +154,11 @@ public final class ShardApplier {
         if (known != null) {
             return known;
         }
-        OperationOutcome outcome = executor.execute(operation, session.id(), meta.range());
-        if (executor.isStorable()) {
+        boolean hasKey = operation.type() == LogOperationType.IDEMPOTENT;
+        OperationOutcome outcome = hasKey
+                ? idempotency.execute(operation, session.id(), meta)
+                : executor.execute(operation, session.id(), meta.range());
+        if (hasKey ? idempotency.isStorable() : executor.isStorable()) {
             state.sessions().store(session, resultOf(operation.sequence(), outcome));
         }
         return outcome;

@@ -13,6 +13,7 @@ public final class ShardState {
     private DigestSum recordDigest = new DigestSum();
     private @Nullable ShardMeta meta;
     private long keys;
+    private long idempotencyBuckets;
     private long dataBytes;
 
     /** Identity, range, epochs and counters; null before CREATE_SHARD. */
@@ -27,6 +28,16 @@ public final class ShardState {
     /** Number of live records. */
     public long keys() {
         return keys;
+    }
+
+    /** How many of the records hold results of {@link IdempotencyRecords}, and no user's key. */
+    public long idempotencyBuckets() {
+        return idempotencyBuckets;
+    }
+
+    /** Sets that number for a store that was closed cleanly. */
+    public void restoreIdempotencyBuckets(long buckets) {
+        idempotencyBuckets = buckets;
     }
 
     /** Bytes of internal keys and records. */
@@ -82,6 +93,9 @@ public final class ShardState {
      * @param record the new record, or null when the key is now gone
      */
     public void countRecord(byte[] key, byte @Nullable [] old, byte @Nullable [] record) {
+        if (key[0] == InternalKey.IDEMPOTENCY) {
+            idempotencyBuckets += (record == null ? 0 : 1) - (old == null ? 0 : 1);
+        }
         if (old != null) {
             recordDigest.remove(key, old);
             keys--;

@@ -1,5 +1,7 @@
 package io.ringkv.server.storage;
 
+import io.ringkv.common.FeatureLevel;
+import java.util.Objects;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
@@ -81,6 +83,9 @@ public record CleanMarker(
         }
         writeDigest(out, digest());
         writeRun(out, configuration);
+        if (state.idempotencyBuckets() > 0) {
+            out.writeVarint(state.idempotencyBuckets());
+        }
         CRC32C crc = new CRC32C();
         crc.update(out.array(), 0, out.size());
         return out.writeInt((int) crc.getValue()).toByteArray();
@@ -145,6 +150,9 @@ public record CleanMarker(
             throw new MalformedBytesException("the digest of the marker does not match its contents");
         }
         byte[] configuration = in.readBytes(in.readLength());
+        if (in.remaining() != 0 && Objects.requireNonNull(state.meta()).level() > FeatureLevel.LOWEST) {
+            state.restoreIdempotencyBuckets(in.readVarint());
+        }
         if (in.remaining() != 0) {
             throw new MalformedBytesException(in.remaining() + " extra bytes follow the marker");
         }

@@ -22,7 +22,7 @@ class GoldenEntriesTest {
     }
 
     @Test
-    void goldenEntriesShowEveryType() throws Exception {
+    void goldenEntriesShowEveryTypeOfLevel1() throws Exception {
         Set<LogOperationType> seen = EnumSet.noneOf(LogOperationType.class);
         for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(1)) {
             OperationCursor cursor = LogEntry.parse(golden.bytes()).operations();
@@ -30,7 +30,7 @@ class GoldenEntriesTest {
                 seen.add(cursor.type());
             }
         }
-        assertThat(seen).containsExactly(LogOperationType.values());
+        assertThat(seen).isEqualTo(EnumSet.complementOf(EnumSet.of(LogOperationType.IDEMPOTENT)));
     }
 
     private static void add(EntryEncoder encoder, OperationCursor cursor) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.codec;
 
+import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
@@ -52,6 +53,7 @@ public final class OperationBody {
         FieldReader in = new FieldReader(nameOf(type), header.frame, header.bodyOffset, header.bodyLength);
         switch (type) {
             case OPERATION_TYPE_BATCH -> body.readBatch(in);
+            case OPERATION_TYPE_IDEMPOTENT -> body.readIdempotent(in);
             case OPERATION_TYPE_GET -> body.readGet(in);
             case OPERATION_TYPE_MULTI_GET -> body.readMultiGet(in);
             case OPERATION_TYPE_SCAN -> body.scan = ScanFields.read(in, header.frame);
@@ -244,6 +246,32 @@ public final class OperationBody {
         }
         if (in.next()) {
             throw in.invalid("has more than one operation");
+        }
+    }
+
+    private void readIdempotent(FieldReader in) {
+        int seen = 0;
+        int digestBytes = 0;
+        while (in.next()) {
+            if (in.field() == IdempotentOp.KEY_DIGEST_FIELD_NUMBER) {
+                seen = in.once(seen, SEEN_KEY);
+                digestBytes = in.slice();
+            } else if (in.field() <= IdempotentOp.BATCH_FIELD_NUMBER) {
+                seen = in.once(seen, SEEN_CHANGE);
+                in.slice();
+                OperationType type = OperationType.forNumber(in.field());
+                FieldReader write = new FieldReader(nameOf(type), frame, in.sliceOffset(), in.sliceLength());
+                if (type == OperationType.OPERATION_TYPE_BATCH) {
+                    readBatch(write);
+                } else {
+                    readSingle(type, write);
+                }
+            } else {
+                throw in.unknown();
+            }
+        }
+        if ((seen & SEEN_CHANGE) == 0 || digestBytes != Limits.IDEMPOTENCY_DIGEST_BYTES) {
+            throw in.invalid("needs a write and a key digest of " + Limits.IDEMPOTENCY_DIGEST_BYTES + " bytes");
         }
     }
 

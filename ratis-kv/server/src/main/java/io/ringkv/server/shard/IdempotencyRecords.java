@@ -1,0 +1,146 @@
+package io.ringkv.server.shard;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.IdempotentOp;
+import io.ringkv.server.log.ByteReader;
+import io.ringkv.server.log.ByteWriter;
+import io.ringkv.server.log.LogOperationType;
+import io.ringkv.server.log.MalformedBytesException;
+import io.ringkv.server.log.OperationCursor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The results of writes that carried an idempotency key.
+ *
+ * <p>Invariant: of all writes with one key on one shard, whatever their sessions, only the first is executed until
+ * {@link Limits#IDEMPOTENCY_MILLIS} of shard time have passed since. A later one gets the same result if it is the same
+ * operation, and is refused otherwise.
+ *
+ * <p>The results are records of the store, so they take no heap, and snapshots and digests cover them. They form a hash
+ * table with a fixed number of buckets. A write drops the expired results of its bucket, so expiry needs no log entries.
+ * A full bucket refuses the write, because dropping a result early could apply a write twice.
+ */
+final class IdempotencyRecords {
+    /** With 65536 buckets, this bounds the table at about 200 MiB. */
+    static final int BUCKET_RESULTS_MAX = 64;
+
+    private static final int FIRST_LEVEL = 2;
+
+    private final ShardApplier applier;
+    private final WriteExecutor executor;
+    private boolean storable;
+
+    private record Result(byte[] key, long fingerprint, long timeMillis, StoredResult stored) {}
+
+    private record Wrapped(byte[] key, OperationCursor write) {}
+
+    IdempotencyRecords(ShardApplier applier, WriteExecutor executor) {
+        this.applier = applier;
+        this.executor = executor;
+    }
+
+    /** Whether the last outcome is the final answer of its request, to be stored in its session. */
+    boolean isStorable() {
+        return storable;
+    }
+
+    OperationOutcome execute(OperationCursor operation, long session, ShardMeta meta) {
+        storable = true;
+        if (meta.level() < FIRST_LEVEL) {
+            return refusal(ErrorCode.OPERATION_UNSUPPORTED, session);
+        }
+        Wrapped wrapped;
+        try {
+            wrapped = unwrap(operation);
+        } catch (MalformedBytesException e) {
+            return refusal(ErrorCode.INVALID_ARGUMENT, session);
+        }
+        long fingerprint = fingerprint(wrapped.write);
+        byte[] bucketKey = {InternalKey.IDEMPOTENCY, 0, wrapped.key[0], wrapped.key[1]};
+        byte[] before = applier.record(bucketKey);
+        List<Result> results = decode(before);
+        results.removeIf(result -> meta.shardTimeMillis() - result.timeMillis > Limits.IDEMPOTENCY_MILLIS);
+        for (Result result : results) {
+            if (Arrays.equals(result.key, wrapped.key)) {
+                return result.fingerprint == fingerprint
+                        ? repeated(result.stored, session)
+                        : refusal(ErrorCode.IDEMPOTENCY_KEY_REUSED, session);
+            }
+        }
+        if (results.size() >= BUCKET_RESULTS_MAX) {
+            storable = false;
+            return refusal(ErrorCode.TOO_MANY_IDEMPOTENCY_KEYS, session);
+        }
+        OperationOutcome outcome = executor.execute(wrapped.write, session, meta.range());
+        storable = executor.isStorable();
+        if (storable) {
+            StoredResult stored =
+                    new StoredResult(0, outcome.code(), outcome.revision(), outcome.number(), outcome.failedIndex());
+            results.add(new Result(wrapped.key, fingerprint, meta.shardTimeMillis(), stored));
+            applier.change(bucketKey, before, encode(results));
+        }
+        return outcome;
+    }
+
+    private static Wrapped unwrap(OperationCursor operation) {
+        FieldCursor fields = new FieldCursor();
+        fields.reset(operation.array(), operation.bodyOffset(), operation.bodyLength());
+        byte[] key = new byte[0];
+        OperationCursor write = null;
+        for (int field = fields.next(); field != 0; field = fields.next()) {
+            // The fields that hold a write have the number of its type.
+            LogOperationType type = field <= LogOperationType.BATCH.number() ? LogOperationType.ofNumber(field) : null;
+            if (type != null) {
+                fields.expectDelimited();
+                write = operation.inner(type, fields.offset(), fields.length());
+            } else if (field == IdempotentOp.KEY_DIGEST_FIELD_NUMBER) {
+                key = Arrays.copyOfRange(fields.array(), fields.offset(), fields.offset() + fields.length());
+            }
+        }
+        if (write == null || key.length != Limits.IDEMPOTENCY_DIGEST_BYTES) {
+            throw new MalformedBytesException("an idempotent operation without write or key");
+        }
+        return new Wrapped(key, write);
+    }
+
+    private static long fingerprint(OperationCursor write) {
+        DigestSum sum = new DigestSum();
+        sum.add(
+                new byte[] {(byte) write.type().number()},
+                Arrays.copyOfRange(write.array(), write.bodyOffset(), write.bodyOffset() + write.bodyLength()));
+        return sum.value().high();
+    }
+
+    private static List<Result> decode(byte @Nullable [] bucket) {
+        List<Result> results = new ArrayList<>();
+        ByteReader in = new ByteReader(bucket == null ? new byte[0] : bucket);
+        while (in.remaining() > 0) {
+            byte[] key = in.readBytes(Limits.IDEMPOTENCY_DIGEST_BYTES);
+            results.add(new Result(key, in.readLong(), in.readVarint(), SessionCodec.readResult(in)));
+        }
+        return results;
+    }
+
+    private static byte[] encode(List<Result> results) {
+        ByteWriter out = new ByteWriter(48 * results.size());
+        for (Result result : results) {
+            out.writeBytes(result.key).writeLong(result.fingerprint).writeVarint(result.timeMillis);
+            SessionCodec.writeResult(out, result.stored);
+        }
+        return out.toByteArray();
+    }
+
+    /** Not marked as a duplicate, which would tell the client that its sequence number was used before. */
+    private static OperationOutcome repeated(StoredResult stored, long session) {
+        return new OperationOutcome(
+                stored.code(), stored.revision(), stored.number(), stored.failedIndex(), null, session, false);
+    }
+
+    private static OperationOutcome refusal(ErrorCode code, long session) {
+        return new OperationOutcome(code, 0, 0, 0, null, session, false);
+    }
+}
