@@ -31,8 +31,8 @@
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""
 
-# First of three ports: +0 for clients, +1 for other servers, +2 for Raft. With 0, free ports are
-# chosen and written to run.json.
+# First of four ports: +0 for clients, +1 for other servers, +2 for Raft, +3 for HTTP. With 0, free
+# ports are chosen and written to run.json.
 # Value: a whole number, 0 to 65532
 # Environment: RINGKV_BASE_PORT
 #base-port: 7400
@@ -341,3 +341,32 @@
 # Value: a path
 # Environment: RINGKV_BOOT_ID_FILE
 #boot-id-file: /proc/sys/kernel/random/boot_id
+
+# ---- http ----
+
+# Port for HTTP. With auto it is the base port + 3, and if that port is taken, the process logs a
+# warning and runs without HTTP.
+# Value: auto, off, a port (0 for any free one), or +N for the base port + N
+# Environment: RINGKV_HTTP_PORT
+#http.port: auto
+
+# DNS names under which clients reach the HTTP port, such as kv.example.com or *.svc.cluster.local.
+# IP addresses, names without a dot, listen-host and advertise-host are always allowed. Other names
+# are refused, because a web page can point its own name at this host.
+# Value: a comma-separated list of: text
+# Environment: RINGKV_HTTP_ALLOWED_HOSTS
+#http.allowed-hosts: ""
+
+# ---- json ----
+
+# ---- resp ----
+
+# ---- general ----
+
+# Maximum number of unanswered requests of a Redis or JSON lines connection. Those with a common key
+# take effect in order, and the others concurrently. With 1, all take effect in order.
+# Too small: pipelining is slow
+# Too large: one connection can delay the others
+# Value: a whole number, 1 to 1024; in requests
+# Environment: RINGKV_PIPELINE_DEPTH
+#pipeline-depth: 128

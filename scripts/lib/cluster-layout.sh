@@ -38,6 +38,7 @@ environment_names() {
   for name in "${!RINGKV_@}" CLUSTER_SERVER_COMMAND; do
     case "$name" in
       *_TERMINAL | *_PIPE | RINGKV_ENDPOINTS | RINGKV_PROFILE | RINGKV_HOME | RINGKV_CLASS_DATA | RINGKV_TOOLCHAIN_ROOT) ;;
+      RINGKV_HTTP_PORT | RINGKV_JSON_PORT | RINGKV_RESP_PORT) case "${!name:-}" in '' | *://*) ;; *) echo "$name" ;; esac ;;
       # Of Kubernetes services and Docker links. Every process gets its ports as a flag.
       *_SERVICE_HOST | *_PORT | *_PORT_* | *_NAME | *_ENV_*) ;;
       *) [ -z "${!name:-}" ] || echo "$name" ;;

@@ -1,11 +1,7 @@
 package io.ringkv.client;
 
-import java.security.NoSuchAlgorithmException;
-import java.security.MessageDigest;
-import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.IdempotentOp;
-import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
@@ -14,10 +10,14 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.GetOp;
+import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.IncrementOp;
 import io.ringkv.rpc.MultiGetOp;
+import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.ScanOp;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 
 /** Validates arguments and encodes them as protocol operations, once per request. */
@@ -91,10 +91,13 @@ final class Operations {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every JDK has SHA-256", e);
         }
-        UnknownFieldSet.Field write = UnknownFieldSet.Field.newBuilder().addLengthDelimited(body).build();
+        UnknownFieldSet.Field write =
+                UnknownFieldSet.Field.newBuilder().addLengthDelimited(body).build();
         return IdempotentOp.newBuilder()
                 .setKeyDigest(ByteString.copyFrom(digest, 0, Limits.IDEMPOTENCY_DIGEST_BYTES))
-                .setUnknownFields(UnknownFieldSet.newBuilder().addField(type.getNumber(), write).build())
+                .setUnknownFields(UnknownFieldSet.newBuilder()
+                        .addField(type.getNumber(), write)
+                        .build())
                 .build()
                 .toByteString();
     }

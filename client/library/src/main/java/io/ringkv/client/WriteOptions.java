@@ -1,10 +1,10 @@
 package io.ringkv.client;
 
-import java.util.Objects;
-import java.util.Optional;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
 
 /**
  * The options of a write. Immutable; each {@code with} method returns a modified copy.

@@ -10,9 +10,11 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.gateway.net.Protocol;
@@ -49,6 +51,7 @@ public final class Gateway implements AutoCloseable {
     private final Owner owner;
     private final EventLoops loop;
     private final Acceptor acceptor;
+    private final Store store;
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private volatile @Nullable RingKvClient client;
@@ -63,6 +66,7 @@ public final class Gateway implements AutoCloseable {
      * @param heapBytes its memory budget
      * @param loops its event loops
      * @param maps its shard map
+     * @param health its health checks
      */
     public record Owner(
             String listenHost,
@@ -70,7 +74,8 @@ public final class Gateway implements AutoCloseable {
             boolean anyPorts,
             long heapBytes,
             EventLoops loops,
-            ShardMapPublisher maps) {}
+            ShardMapPublisher maps,
+            Health health) {}
 
     /** Opens no port yet. */
     public Gateway(GatewayConfig config, Owner owner) {
@@ -79,6 +84,9 @@ public final class Gateway implements AutoCloseable {
         this.loop = EventLoops.start(1, "gateway", owner.loops.connections());
         MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
         this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth());
+        this.store = new Store(this::client, loop.group());
+        HttpApi.addTo(routes, store);
+        owner.health.addTo(routes);
     }
 
     /** The routes of the HTTP port, to which the process may add its own. */
@@ -190,7 +198,7 @@ public final class Gateway implements AutoCloseable {
     }
 
     private Channel listen(String name, int port, Supplier<Protocol> protocols) {
-        Channel socket = acceptor.listen(name, new HostPort(owner.listenHost, port), protocols);
+        Channel socket = acceptor.listen(name, new InetSocketAddress(owner.listenHost, port), protocols);
         String address = advertised(((InetSocketAddress) socket.localAddress()).getPort());
         addresses.put(name, address);
         LOG.info("event=gateway-listening protocol={} address={}", name, address);

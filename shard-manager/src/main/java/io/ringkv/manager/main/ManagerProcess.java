@@ -11,6 +11,7 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
+import io.ringkv.gateway.Health;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
@@ -101,6 +102,7 @@ public final class ManagerProcess implements AutoCloseable {
     private final ChannelCache channels;
     private final ScheduledExecutorService controlThread;
     private final ManagerAddressBook book = new ManagerAddressBook();
+    private final Health health = new Health();
     private final Gateway gateway;
     private final boolean hasMoved;
     private volatile boolean stopsCleanly;
@@ -195,6 +197,7 @@ public final class ManagerProcess implements AutoCloseable {
         try {
             ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);
             ManagerMetrics.bind(registry, process.raft);
+            process.health.setRunning(true);
             ManagerRecord self = process.self();
             LOG.info(
                     "event=manager-started manager={} client={} peer={} raft={} data={}",
@@ -304,6 +307,7 @@ public final class ManagerProcess implements AutoCloseable {
                 .bindService());
         client.serve(
                 cluster.bindService(),
+                health.bindService(loops),
                 new ManagerService(bootstrap).bindService(),
                 new LossService(losses, diskThread).bindService(),
                 discover(membership, addresses, worker).bindService(),
@@ -360,7 +364,16 @@ public final class ManagerProcess implements AutoCloseable {
                 config.ports().client() == 0,
                 Runtime.getRuntime().maxMemory(),
                 loops,
-                maps);
+                maps,
+                health);
+        health.addLiveness("no-fatal-error", () -> !failure.isDone());
+        // A standby is no member of the group, so it knows no leader.
+        health.addReadiness(
+                "leader",
+                () -> leadership().leader() != null
+                        || maps.current()
+                                .filter(map -> map.manager(self().id()) == null)
+                                .isPresent());
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
@@ -428,6 +441,7 @@ public final class ManagerProcess implements AutoCloseable {
     /** Stops gracefully: first transfers leadership to another member, with a timeout. */
     @Override
     public void close() {
+        health.setRunning(false);
         raft.handLeadershipAway(config.stopTimeoutMillis());
         stopsCleanly = true;
         closeNow();

@@ -56,8 +56,8 @@ public final class ManagerSettings {
             "base-port",
             SettingTypes.integer(0, 65_533),
             8_400,
-            "First of three ports: +0 for clients and operators, +1 for servers, +2 for Raft. With 0,"
-                    + " free ports are chosen and written to run.json.");
+            "First of four ports: +0 for clients and operators, +1 for servers, +2 for Raft, +3 for HTTP."
+                    + " With 0, free ports are chosen and written to run.json.");
 
     static final Setting<Duration> TICK = Setting.of(
                     "liveness.tick",

@@ -3,7 +3,6 @@ package io.ringkv.gateway.http;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.handler.codec.http.HttpContent;
-import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpRequestDecoder;
@@ -177,9 +176,7 @@ public final class HttpProtocol implements Protocol {
     /** Netty's decoder, called step by step instead of from a channel, so that it parses no further than is needed. */
     private static final class Decoder extends HttpRequestDecoder {
         Decoder() {
-            super(new HttpDecoderConfig()
-                    .setMaxInitialLineLength(LINE_BYTES_MAX)
-                    .setMaxHeaderSize(HEADER_BYTES_MAX));
+            super(LINE_BYTES_MAX, HEADER_BYTES_MAX, DEFAULT_MAX_CHUNK_SIZE);
         }
 
         @SuppressWarnings("NullAway") // Decoding does not use the context.

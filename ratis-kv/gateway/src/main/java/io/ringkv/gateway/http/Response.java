@@ -68,7 +68,8 @@ public record Response(int status, Map<String, String> headers, byte[] body) {
 
     private static int statusOf(ErrorCode code) {
         return switch (code.family()) {
-            case INVALID_ARGUMENT -> code.name().endsWith("_TOO_LARGE") ? 413 : 400;
+            case INVALID_ARGUMENT ->
+                code == ErrorCode.IDEMPOTENCY_KEY_REUSED ? 422 : code.name().endsWith("_TOO_LARGE") ? 413 : 400;
             case FORBIDDEN -> 403;
             case NOT_FOUND -> 404;
             case CONDITION_FAILED -> 409;

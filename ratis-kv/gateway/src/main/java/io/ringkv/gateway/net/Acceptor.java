@@ -11,7 +11,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.ConnectionBudget;
 import io.ringkv.process.rpc.LimitedServerChannel;
 import io.ringkv.rpc.support.EventLoops;
-import io.ringkv.rpc.support.HostPort;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -69,7 +69,7 @@ public final class Acceptor implements AutoCloseable {
      * @param name of the port, for error messages
      * @throws RingKvException PORT_IN_USE
      */
-    public Channel listen(String name, HostPort address, Supplier<Protocol> protocols) {
+    public Channel listen(String name, InetSocketAddress address, Supplier<Protocol> protocols) {
         AtomicInteger open = new AtomicInteger();
         ChannelFuture bound = new ServerBootstrap()
                 .group(listening.group(), serving.group())
@@ -83,11 +83,15 @@ public final class Acceptor implements AutoCloseable {
                         accept(channel, protocols.get(), open);
                     }
                 })
-                .bind(address.resolve())
+                .bind(address)
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
-            throw new RingKvException(
-                    ErrorCode.PORT_IN_USE, "Cannot listen on the " + name + " port " + address, bound.cause());
+            throw RingKvException.builder(ErrorCode.PORT_IN_USE)
+                    .sentence("Cannot listen on the " + name + " port " + address.getHostString() + ":"
+                            + address.getPort())
+                    .cause(bound.cause())
+                    .advice("Set " + name + ".port to a free port, or to +N for the base port + N")
+                    .build();
         }
         sockets.add(bound.channel());
         return bound.channel();

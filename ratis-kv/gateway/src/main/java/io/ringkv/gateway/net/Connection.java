@@ -162,8 +162,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
         awaitsMemory = false;
         while (!closing && !awaitsInput && pipeline.hasRoom() && unwrittenBytes < Pipeline.CONNECTION_BYTES) {
             chargeInput();
-            if (!account.allows(0)) {
-                awaitsMemory = true;
+            if (!pipeline.isEmpty() && !account.allows(0)) {
                 return;
             }
             try {
@@ -173,6 +172,10 @@ public final class Connection extends ChannelInboundHandlerAdapter {
             }
         }
         chargeInput();
+        if (awaitsInput && !account.allows(0)) {
+            awaitsInput = false;
+            awaitsMemory = true;
+        }
     }
 
     private void decodeOne() {
@@ -214,7 +217,6 @@ public final class Connection extends ChannelInboundHandlerAdapter {
         if (replies.isEmpty()) {
             return;
         }
-        memorySeconds = 0;
         ByteBuf all = Unpooled.wrappedBuffer(replies.toArray(byte[][]::new));
         unwrittenBytes += all.readableBytes();
         account.add(all.readableBytes());
@@ -232,6 +234,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
         unwrittenBytes -= bytes;
         account.add(-bytes);
         writeSeconds = 0;
+        memorySeconds = 0;
         schedule();
     }
 

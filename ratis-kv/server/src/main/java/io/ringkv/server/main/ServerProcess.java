@@ -15,6 +15,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.Gateway;
+import io.ringkv.gateway.Health;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.DirectoryWatch;
@@ -125,6 +126,7 @@ public final class ServerProcess implements AutoCloseable {
     private final WriteBufferBudget writeBuffers;
     private final KvService kv;
     private final ManagerAgent agent;
+    private final Health health = new Health();
     private final Gateway gateway;
     private volatile ByteString cluster;
 
@@ -189,6 +191,7 @@ public final class ServerProcess implements AutoCloseable {
         kv.setState(ServingState.SERVING);
         clientListener.serve(
                 kv.bind(),
+                health.bindService(loops),
                 clusterService.bindService(),
                 new AdminRelay(agent, channels).bindService(),
                 new LossService(host.lossReports(), timer).bindService(),
@@ -213,6 +216,7 @@ public final class ServerProcess implements AutoCloseable {
         CloseStack closing = new CloseStack();
         try {
             ServerProcess process = new ServerProcess(config, parts, closing);
+            process.health.setRunning(true);
             LOG.info(
                     "event=server-started server={} client={} peer={} raft={} data={}",
                     process.id(),
@@ -362,7 +366,10 @@ public final class ServerProcess implements AutoCloseable {
                 config.basePort() == 0,
                 config.memory().heapBytes(),
                 loops,
-                maps);
+                maps,
+                health);
+        health.addLiveness("no-fatal-error", () -> !failure.isDone());
+        ServerHealth.addChecks(health, id(), maps, host, disk);
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
         opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
         closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
@@ -452,6 +459,7 @@ public final class ServerProcess implements AutoCloseable {
      */
     @Override
     public void close() {
+        health.setRunning(false);
         agent.announceStop(ANNOUNCE_MILLIS);
         host.handLeadershipAway(config.stopTimeoutMillis());
         drain();

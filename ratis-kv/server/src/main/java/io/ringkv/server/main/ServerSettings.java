@@ -42,8 +42,8 @@ public final class ServerSettings {
             "base-port",
             SettingTypes.integer(0, 65_532),
             7_400,
-            "First of three ports: +0 for clients, +1 for other servers, +2 for Raft. With 0, free"
-                    + " ports are chosen and written to run.json.");
+            "First of four ports: +0 for clients, +1 for other servers, +2 for Raft, +3 for HTTP. With 0,"
+                    + " free ports are chosen and written to run.json.");
     static final Setting<String> ZONE = Setting.of(
             "zone",
             SettingTypes.name(),

@@ -36,10 +36,10 @@ public final class SessionCodec {
 
     static void writeResult(ByteWriter out, StoredResult result) {
         out.writeVarint(result.sequence())
-                    .writeVarint(result.code().number())
-                    .writeVarint(result.revision())
-                    .writeVarint(result.number())
-                    .writeVarint(result.failedIndex());
+                .writeVarint(result.code().number())
+                .writeVarint(result.revision())
+                .writeVarint(result.number())
+                .writeVarint(result.failedIndex());
     }
 
     /**

@@ -1,11 +1,11 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
 import java.util.ArrayList;

@@ -1,7 +1,6 @@
 package io.ringkv.server.storage;
 
 import io.ringkv.common.FeatureLevel;
-import java.util.Objects;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
@@ -15,6 +14,7 @@ import io.ringkv.server.shard.ShardMetaCodec;
 import io.ringkv.server.shard.ShardState;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 

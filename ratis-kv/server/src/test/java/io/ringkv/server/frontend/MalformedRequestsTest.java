@@ -11,6 +11,7 @@ import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.GetOp;
+import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OpenOp;
 import io.ringkv.rpc.OperationType;
@@ -183,8 +184,26 @@ class MalformedRequestsTest {
                 refused(ErrorCode.OPERATION_UNSUPPORTED, "type is 999", put().setTypeValue(999)));
     }
 
+    static Stream<Arguments> wrongIdempotentWrites() {
+        return Stream.of(
+                refused(
+                        ErrorCode.OPERATION_UNSUPPORTED,
+                        "needs feature level 2",
+                        write(
+                                OperationType.OPERATION_TYPE_IDEMPOTENT,
+                                IdempotentOp.newBuilder()
+                                        .setBatch(batchOf(1, 1))
+                                        .setKeyDigest(ByteString.copyFrom(new byte[16])))),
+                refused(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "key digest of 16 bytes",
+                        write(
+                                OperationType.OPERATION_TYPE_IDEMPOTENT,
+                                IdempotentOp.newBuilder().setBatch(batchOf(1, 1)))));
+    }
+
     @ParameterizedTest(name = "{0}: {1}")
-    @MethodSource({"wrongWrites", "wrongHeadersAndSessions", "wrongReadsAndTypes"})
+    @MethodSource({"wrongWrites", "wrongIdempotentWrites", "wrongHeadersAndSessions", "wrongReadsAndTypes"})
     void refusesWhatIsWrongInItselfAndNamesIt(ErrorCode code, String words, Request request) {
         TestStream stream = frontend.stream();
 

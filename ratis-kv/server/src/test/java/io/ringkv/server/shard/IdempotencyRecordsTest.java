@@ -28,7 +28,8 @@ class IdempotencyRecordsTest {
     private OperationOutcome send(ShardFixture to, long key, IdempotentOp.Builder write) {
         write.setKeyDigest(ByteString.copyFrom(ShardFixture.clientBytes(0, key)));
         long session = to.openSession(++client, 0);
-        return to.in(session, 1, 1, LogOperationType.IDEMPOTENT, write.build().toByteArray()).applyOne();
+        return to.in(session, 1, 1, LogOperationType.IDEMPOTENT, write.build().toByteArray())
+                .applyOne();
     }
 
     private static IdempotentOp.Builder add(long delta) {

@@ -4,7 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.common.id.ShardId;
+import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
+import io.ringkv.server.proto.SetLevelOp;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import java.util.Arrays;
@@ -40,6 +43,20 @@ class CleanMarkerTest {
         assertThat(read.state().sessions().bytes())
                 .isEqualTo(marker.state().sessions().bytes());
         assertThat(read.encode()).isEqualTo(marker.encode());
+    }
+
+    @Test
+    void keepsTheNumberOfIdempotencyBuckets() {
+        ShardFixture shard = ShardFixture.created();
+        shard.control(
+                        LogOperationType.SET_LEVEL,
+                        SetLevelOp.newBuilder().setLevel(2).build())
+                .apply();
+        shard.state().countRecord(new byte[] {InternalKey.IDEMPOTENCY, 0, 0, 0}, null, new byte[1]);
+        byte[] bytes =
+                new CleanMarker("boot", new Position(3, 99), "store-7", 0, 0, shard.state(), new byte[0]).encode();
+
+        assertThat(CleanMarker.decode(bytes).state().idempotencyBuckets()).isEqualTo(1);
     }
 
     @Test

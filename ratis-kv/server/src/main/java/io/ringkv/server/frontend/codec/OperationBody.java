@@ -1,12 +1,12 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.OperationType;
 import java.util.ArrayList;
 import java.util.Arrays;

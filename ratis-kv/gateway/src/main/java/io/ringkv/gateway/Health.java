@@ -1,0 +1,136 @@
+package io.ringkv.gateway;
+
+import com.google.protobuf.Int32Value;
+import com.google.protobuf.StringValue;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoUtils;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.ServerCalls;
+import io.grpc.stub.StreamObserver;
+import io.ringkv.gateway.http.Request;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.rpc.support.EventLoops;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
+
+/**
+ * The health checks of a process, served as {@code /livez}, {@code /readyz} and the gRPC service {@code
+ * grpc.health.v1.Health}. Checks look only at the process' own state, and must not block. Thread-safe.
+ */
+public final class Health {
+    private static final String SERVICE = "grpc.health.v1.Health";
+
+    /** The numbers of HealthCheckResponse.ServingStatus. */
+    private static final int SERVING = 1;
+
+    private static final int NOT_SERVING = 2;
+    private static final int SERVICE_UNKNOWN = 3;
+    private static final long WATCH_MILLIS = 500;
+
+    private final List<Check> liveness = new CopyOnWriteArrayList<>();
+    private final List<Check> readiness = new CopyOnWriteArrayList<>();
+    private volatile boolean running;
+
+    private record Check(String name, BooleanSupplier passes) {}
+
+    /** The process is not ready before {@link #setRunning}. */
+    public Health() {
+        addReadiness("running", () -> running);
+    }
+
+    /** Adds a check whose failure calls for a restart. It is also part of readiness. */
+    public void addLiveness(String name, BooleanSupplier passes) {
+        liveness.add(new Check(name, passes));
+        addReadiness(name, passes);
+    }
+
+    /** Adds a check whose failure calls for sending requests elsewhere. */
+    public void addReadiness(String name, BooleanSupplier passes) {
+        readiness.add(new Check(name, passes));
+    }
+
+    /** Says that the process has finished starting, or has begun to stop. */
+    public void setRunning(boolean isRunning) {
+        running = isRunning;
+    }
+
+    void addTo(Routes routes) {
+        routes.get("/livez", request -> report(liveness, request));
+        routes.get("/readyz", request -> report(readiness, request));
+    }
+
+    private static Response report(List<Check> checks, Request request) {
+        StringBuilder lines = new StringBuilder();
+        boolean healthy = true;
+        for (Check check : checks) {
+            boolean passes = check.passes.getAsBoolean();
+            lines.append(passes ? "[+]" + check.name + " ok\n" : "[-]" + check.name + " failed\n");
+            healthy &= passes;
+        }
+        boolean isVerbose = !healthy || request.parameters().containsKey("verbose");
+        return Response.text(healthy ? 200 : 503, (isVerbose ? lines : "") + (healthy ? "ok\n" : "failed\n"));
+    }
+
+    /** The gRPC service. Its request and response have the wire format of these two wrappers, which saves a library. */
+    public ServerServiceDefinition bindService(EventLoops loops) {
+        return ServerServiceDefinition.builder(SERVICE)
+                .addMethod(method("Check", MethodDescriptor.MethodType.UNARY), ServerCalls.asyncUnaryCall(this::check))
+                .addMethod(
+                        method("Watch", MethodDescriptor.MethodType.SERVER_STREAMING),
+                        ServerCalls.asyncServerStreamingCall((request, answers) -> watch(request, answers, loops)))
+                .build();
+    }
+
+    private static MethodDescriptor<StringValue, Int32Value> method(String name, MethodDescriptor.MethodType type) {
+        return MethodDescriptor.newBuilder(
+                        ProtoUtils.marshaller(StringValue.getDefaultInstance()),
+                        ProtoUtils.marshaller(Int32Value.getDefaultInstance()))
+                .setFullMethodName(MethodDescriptor.generateFullMethodName(SERVICE, name))
+                .setType(type)
+                .build();
+    }
+
+    private int statusOf(StringValue service) {
+        List<Check> checks = switch (service.getValue()) {
+            case "", "readiness" -> readiness;
+            case "liveness" -> liveness;
+            default -> null;
+        };
+        if (checks == null) {
+            return SERVICE_UNKNOWN;
+        }
+        return checks.stream().allMatch(check -> check.passes.getAsBoolean()) ? SERVING : NOT_SERVING;
+    }
+
+    private void check(StringValue service, StreamObserver<Int32Value> answer) {
+        int status = statusOf(service);
+        if (status == SERVICE_UNKNOWN) {
+            answer.onError(Status.NOT_FOUND
+                    .withDescription("The services are liveness, readiness and the empty name")
+                    .asException());
+        } else {
+            answer.onNext(Int32Value.of(status));
+            answer.onCompleted();
+        }
+    }
+
+    private void watch(StringValue service, StreamObserver<Int32Value> answers, EventLoops loops) {
+        AtomicInteger sent = new AtomicInteger();
+        Runnable send = () -> {
+            int status = statusOf(service);
+            if (sent.getAndSet(status) != status) {
+                answers.onNext(Int32Value.of(status));
+            }
+        };
+        ScheduledFuture<?> timer =
+                EventLoops.running(loops.group()).scheduleWithFixedDelay(send, 0, WATCH_MILLIS, TimeUnit.MILLISECONDS);
+        ((ServerCallStreamObserver<Int32Value>) answers).setOnCancelHandler(() -> timer.cancel(false));
+    }
+}

@@ -1,0 +1,181 @@
+package io.ringkv.gateway.api;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.client.Consistency;
+import io.ringkv.client.Expectation;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.http.Request;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.json.Json;
+import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.Write;
+import io.ringkv.gateway.net.Failures;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The routes under {@code /v1/}, and the OpenAPI document that describes them. */
+public final class HttpApi {
+    private final Store store;
+    private final JsonApi api;
+
+    private HttpApi(Store store) {
+        this.store = store;
+        this.api = new JsonApi(store);
+    }
+
+    /** Adds the routes. */
+    public static void addTo(Routes routes, Store store) {
+        HttpApi http = new HttpApi(store);
+        routes.add("GET", "/v1/kv/{key}", http::get);
+        routes.add("PUT", "/v1/kv/{key}", http::put);
+        // The method of curl -d.
+        routes.add("POST", "/v1/kv/{key}", http::put);
+        routes.add("DELETE", "/v1/kv/{key}", request -> http.change(request, Write.delete(request.decodedVariable())));
+        routes.add("POST", "/v1/increment/{key}", http::increment);
+        routes.add("POST", "/v1/batch", http::batch);
+        routes.add("GET", "/v1/scan", http::scan);
+        routes.add("GET", "/v1/status", request -> http.api.status().thenApply(HttpApi::ok));
+        routes.get("/openapi.json", request -> Response.of(200, "application/json", openApi()));
+    }
+
+    private static byte[] openApi() {
+        try (InputStream in = Objects.requireNonNull(HttpApi.class.getResourceAsStream("openapi.json"))) {
+            return in.readAllBytes();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static Response ok(Map<String, Object> document) {
+        return Response.json(200, document);
+    }
+
+    private CompletableFuture<Response> get(Request request) {
+        Fields query = Fields.ofQuery(request);
+        Consistency consistency = query.consistency();
+        query.end();
+        Preconditions conditions = Preconditions.of(request);
+        return api.get(request.decodedVariable(), consistency).thenApply(entry -> {
+            if (!conditions.matchHolds(Optional.of(entry))) {
+                return Response.error(412, conditions.failure(Optional.of(entry)));
+            }
+            // As a download, so that a browser never renders a value.
+            Response response = conditions.hold(Optional.of(entry))
+                    ? Response.of(200, "application/octet-stream", entry.value().toByteArray())
+                            .with("Content-Disposition", "attachment")
+                    : new Response(304, Map.of(), new byte[0]);
+            return response.with("ETag", Preconditions.tagOf(entry.modRevision()))
+                    .with("RingKV-Create-Revision", Long.toString(entry.createRevision()))
+                    .with("RingKV-Version", Long.toString(entry.version()));
+        });
+    }
+
+    private CompletableFuture<Response> put(Request request) {
+        return change(request, Write.put(request.decodedVariable(), bodyOf(request)));
+    }
+
+    private CompletableFuture<Response> change(Request request, Write write) {
+        Fields.ofQuery(request).end();
+        Preconditions conditions = Preconditions.of(request);
+        Expectation expectation = conditions.expectation();
+        String once = idempotencyKeyOf(request);
+        CompletableFuture<Store.Written> written;
+        if (expectation != null || conditions.isEmpty()) {
+            written = store.write(write.expecting(expectation), once);
+        } else if (once == null) {
+            written = store.update(write, ReadOptions.defaults().withMetadataOnly(true), conditions::hold)
+                    .thenApply(updated -> updated.written().orElseThrow(() -> conditions.failure(updated.before())));
+        } else {
+            throw Failures.invalid(
+                    "With an Idempotency-Key, the condition must be If-Match with one ETag, or If-None-Match: *");
+        }
+        return written.handle((result, failure) -> {
+            if (failure == null) {
+                return responseOf(write, result);
+            }
+            RingKvException reason = Failures.of(failure);
+            return reason.family() == ErrorFamily.CONDITION_FAILED
+                    ? Response.error(412, reason)
+                    : Response.error(reason);
+        });
+    }
+
+    private static Response responseOf(Write write, Store.Written written) {
+        Response response = ok(JsonApi.describe(write, written));
+        return write.kind() == Write.Kind.DELETE
+                ? response
+                : response.with("ETag", Preconditions.tagOf(written.revision()));
+    }
+
+    /** The delta is a parameter, the body, or a field of the body. */
+    private CompletableFuture<Response> increment(Request request) {
+        refuseConditions(request);
+        Fields fields = Fields.ofQuery(request);
+        String body = bodyOf(request).toUtf8().strip();
+        if (!body.isEmpty()) {
+            fields.end();
+            fields = Fields.ofObject(body.startsWith("{") ? Json.parse(request.body()) : Map.of("delta", body));
+        }
+        Write write =
+                Write.increment(request.decodedVariable(), Objects.requireNonNullElse(fields.number("delta"), 1L));
+        fields.end();
+        return store.write(write, idempotencyKeyOf(request)).thenApply(written -> responseOf(write, written));
+    }
+
+    private CompletableFuture<Response> batch(Request request) {
+        refuseConditions(request);
+        Fields.ofQuery(request).end();
+        Fields fields = Fields.ofObject(Json.parse(bodyOf(request)));
+        List<Write> writes = JsonApi.batchOf(fields);
+        fields.end();
+        return store.batch(writes, idempotencyKeyOf(request)).thenApply(written -> ok(JsonApi.describe(written)));
+    }
+
+    private CompletableFuture<Response> scan(Request request) {
+        Fields query = Fields.ofQuery(request);
+        ScanRequest scan = JsonApi.scanOf(query);
+        query.end();
+        return api.scan(scan, request.memory()).thenApply(HttpApi::ok);
+    }
+
+    private static void refuseConditions(Request request) {
+        if (!Preconditions.of(request).isEmpty()) {
+            throw Failures.invalid(
+                    "If-Match and If-None-Match apply only to /v1/kv/; a batch has its conditions in its body");
+        }
+    }
+
+    /** Refuses a body that is compressed or only a part, which would be stored as if it were the value. */
+    private static Bytes bodyOf(Request request) {
+        for (String name : List.of("Content-Encoding", "Content-Range")) {
+            String value = request.header(name);
+            if (value != null && !value.equalsIgnoreCase("identity")) {
+                throw Failures.invalid(
+                        "The header " + name + " is not supported; the body must be the plain, whole content");
+            }
+        }
+        return request.body();
+    }
+
+    /** The header may be quoted. Its bytes are UTF-8, so that JSON lines can name the same key. */
+    private static @Nullable String idempotencyKeyOf(Request request) {
+        String header = request.header("Idempotency-Key");
+        return header == null
+                ? null
+                : Bytes.wrap(header.replaceFirst("^\"(.*)\"$", "$1").getBytes(StandardCharsets.ISO_8859_1))
+                        .asUtf8()
+                        .orElseThrow(() -> Failures.invalid("The header Idempotency-Key is not valid UTF-8"));
+    }
+}

@@ -1,0 +1,172 @@
+package io.ringkv.gateway.api;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.client.Consistency;
+import io.ringkv.client.Expectation;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.json.Json;
+import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.Write;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.Reservation;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** The operations whose arguments and results are the same over HTTP and as JSON lines. */
+final class JsonApi {
+    private static final int PAGE_ENTRIES_DEFAULT = 100;
+
+    private final Store store;
+
+    JsonApi(Store store) {
+        this.store = store;
+    }
+
+    /** Reads a put, delete or increment. */
+    static Write writeOf(String operation, Fields fields) {
+        return switch (operation) {
+            case "put" ->
+                Write.put(keyOf(fields), fields.requiredBytes("value", "encoding"))
+                        .expecting(expectationOf(fields));
+            case "delete" -> Write.delete(keyOf(fields)).expecting(expectationOf(fields));
+            case "increment" -> Write.increment(keyOf(fields), Objects.requireNonNullElse(fields.number("delta"), 1L));
+            default -> throw fields.invalid("op", "must be put, delete or increment");
+        };
+    }
+
+    static Bytes keyOf(Fields fields) {
+        return fields.requiredBytes("key", "keyEncoding");
+    }
+
+    private static @Nullable Expectation expectationOf(Fields fields) {
+        List<Expectation> conditions = new ArrayList<>();
+        Long revision = fields.number("ifRevision");
+        if (revision != null && revision < 1) {
+            throw fields.invalid("ifRevision", "must be 1 or more; use ifAbsent for a key that must not exist");
+        } else if (revision != null) {
+            conditions.add(Expectation.revision(revision));
+        }
+        Bytes value = fields.bytes("ifValue", "ifValueEncoding");
+        if (value != null) {
+            conditions.add(Expectation.value(value));
+        }
+        if (fields.flag("ifAbsent")) {
+            conditions.add(Expectation.absent());
+        }
+        if (conditions.size() > 1) {
+            throw Failures.invalid("A write may have only one of ifRevision, ifValue and ifAbsent");
+        }
+        return conditions.isEmpty() ? null : conditions.get(0);
+    }
+
+    static List<Write> batchOf(Fields fields) {
+        if (!(fields.take("operations") instanceof List<?> operations)) {
+            throw fields.invalid("operations", "must be an array");
+        }
+        List<Write> writes = new ArrayList<>();
+        for (Object operation : operations) {
+            if (!(operation instanceof Map<?, ?> object)) {
+                throw fields.invalid("operations", "must hold only objects");
+            }
+            Fields item = Fields.ofObject(object);
+            writes.add(writeOf(Objects.requireNonNullElse(item.text("op"), ""), item));
+            item.end();
+        }
+        return writes;
+    }
+
+    static Map<String, Object> describe(Store.Written written) {
+        Map<String, Object> document = Json.document();
+        document.put("revision", written.revision());
+        return document;
+    }
+
+    static Map<String, Object> describe(Write write, Store.Written written) {
+        Map<String, Object> document = describe(written);
+        if (write.kind() == Write.Kind.INCREMENT) {
+            document.put("value", written.counter());
+        } else if (write.kind() == Write.Kind.DELETE) {
+            document.put("existed", written.revision() != 0);
+        }
+        return document;
+    }
+
+    static Map<String, Object> describe(KeyValue entry, boolean withValue, Map<String, Object> object) {
+        Json.putBytes(object, "key", "keyEncoding", entry.key());
+        if (withValue) {
+            Json.putBytes(object, "value", "encoding", entry.value());
+        }
+        object.put("createRevision", entry.createRevision());
+        object.put("modRevision", entry.modRevision());
+        object.put("version", entry.version());
+        return object;
+    }
+
+    /** Fails with KEY_NOT_FOUND if the key does not exist. */
+    CompletableFuture<KeyValue> get(Bytes key, Consistency consistency) {
+        return store.get(key, ReadOptions.defaults().withConsistency(consistency))
+                .thenApply(entry -> entry.orElseThrow(() -> new RingKvException(
+                        ErrorCode.KEY_NOT_FOUND, "The key " + Failures.quoted(key.toUtf8()) + " does not exist")));
+    }
+
+    static ScanRequest scanOf(Fields fields) {
+        long limit = Objects.requireNonNullElse(fields.number("limit"), (long) PAGE_ENTRIES_DEFAULT);
+        Bytes start = bound(fields, "start");
+        String cursor = fields.text("cursor");
+        try {
+            start = cursor == null || cursor.isEmpty()
+                    ? start
+                    : Bytes.wrap(Base64.getUrlDecoder().decode(cursor));
+        } catch (IllegalArgumentException e) {
+            throw fields.invalid("cursor", "is not the cursor of an earlier page");
+        }
+        ScanRequest defaults = ScanRequest.all();
+        int entries = (int) Math.max(0, Math.min(Integer.MAX_VALUE, limit));
+        // With one entry more than the page, the last page is known to be the last.
+        return new ScanRequest(
+                start,
+                bound(fields, "end"),
+                bound(fields, "prefix"),
+                entries + 1L,
+                fields.flag("keysOnly"),
+                entries,
+                fields.consistency(),
+                defaults.timeout());
+    }
+
+    private static Bytes bound(Fields fields, String name) {
+        return Objects.requireNonNullElse(fields.bytes(name, name + "Encoding"), Bytes.empty());
+    }
+
+    CompletableFuture<Map<String, Object>> scan(ScanRequest request, Reservation memory) {
+        return store.scan(request, memory).thenApply(page -> {
+            List<KeyValue> entries = page.entries();
+            Map<String, Object> document = Json.document();
+            document.put(
+                    "entries",
+                    entries.stream()
+                            .map(entry -> describe(entry, !request.keysOnly(), new LinkedHashMap<>()))
+                            .toList());
+            document.put("more", page.more());
+            if (page.more()) {
+                byte[] next = entries.get(entries.size() - 1).key().successor().toByteArray();
+                document.put("cursor", Base64.getUrlEncoder().withoutPadding().encodeToString(next));
+            }
+            return document;
+        });
+    }
+
+    CompletableFuture<Map<String, Object>> status() {
+        return store.status().thenApply(StatusDocument::of);
+    }
+}

@@ -1,0 +1,242 @@
+package io.ringkv.gateway.kv;
+
+import io.ringkv.client.Batch;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.CompareAndSetResult;
+import io.ringkv.client.Expectation;
+import io.ringkv.client.GetResult;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.ScanCursor;
+import io.ringkv.client.ScanPage;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.client.WriteOptions;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.Reservation;
+import io.ringkv.rpc.ClusterStatus;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The key-value operations of the gateway. Every request of every protocol passes through here, and the protocols only
+ * translate. A failed condition is a {@link RingKvException} of the family CONDITION_FAILED. A method may also throw
+ * directly. Used on the gateway's event loop.
+ */
+public final class Store {
+    private static final int IDEMPOTENCY_KEY_CHARS_MAX = 255;
+
+    /** A revision that no key reaches. */
+    private static final long IMPOSSIBLE_REVISION = 1L << 62;
+
+    /** Each round is won by some writer, so this many can contend for one key. */
+    private static final int UPDATE_ROUNDS_MAX = 256;
+
+    /** What the client buffers for a scan, with values and without. */
+    private static final int SCAN_BYTES = 8 << 20;
+
+    private static final int KEY_SCAN_BYTES = 2 << 20;
+
+    private final Supplier<RingKvClient> client;
+    private final Executor loop;
+
+    /**
+     * The result of a write.
+     *
+     * @param revision the revision of the change; 0 if nothing changed
+     * @param counter the new value after an INCREMENT
+     */
+    public record Written(long revision, long counter) {}
+
+    /**
+     * The result of {@link #update}.
+     *
+     * @param before the entry for which the condition was decided
+     * @param written empty if the condition did not hold
+     */
+    public record Updated(Optional<KeyValue> before, Optional<Written> written) {}
+
+    /** Creates the store. It asks for the client at each operation, so the client can be created late. */
+    public Store(Supplier<RingKvClient> client, Executor loop) {
+        this.loop = loop;
+        this.client = client;
+    }
+
+    /** Reads a key. */
+    public CompletableFuture<Optional<KeyValue>> get(Bytes key, ReadOptions options) {
+        return client.get().get(key, options).thenApply(GetResult::entry);
+    }
+
+    /** Applies a write. */
+    public CompletableFuture<Written> write(Write write) {
+        return write(write, WriteOptions.defaults());
+    }
+
+    /** Applies a write, once per idempotency key if there is one. */
+    public CompletableFuture<Written> write(Write write, @Nullable String idempotencyKey) {
+        return idempotencyKey == null
+                ? write(write)
+                : claim(idempotencyKey, batchOf(List.of(write))).thenCompose(options -> write(write, options));
+    }
+
+    private CompletableFuture<Written> write(Write write, WriteOptions options) {
+        RingKvClient kv = client.get();
+        Expectation expectation = write.expectation();
+        if (expectation != null) {
+            return (write.kind() == Write.Kind.DELETE
+                            ? kv.compareAndDelete(write.key(), expectation, options)
+                            : kv.compareAndSet(write.key(), expectation, write.value(), options))
+                    .thenApply(Store::applied);
+        }
+        return switch (write.kind()) {
+            case PUT -> kv.put(write.key(), write.value(), options).thenApply(put -> new Written(put.revision(), 0));
+            case DELETE -> kv.delete(write.key(), options).thenApply(deleted -> new Written(deleted.revision(), 0));
+            case INCREMENT ->
+                kv.increment(write.key(), write.delta(), options)
+                        .thenApply(sum -> new Written(sum.revision(), sum.value()));
+        };
+    }
+
+    private static Written applied(CompareAndSetResult result) {
+        if (result.refusal().isPresent()) {
+            throw RingKvException.builder(result.refusal().get())
+                    .detail("revision", result.revision())
+                    .build();
+        }
+        return new Written(result.revision(), 0);
+    }
+
+    /** Applies writes to keys of one shard atomically, once per idempotency key if there is one. */
+    public CompletableFuture<Written> batch(List<Write> writes, @Nullable String idempotencyKey) {
+        Batch batch = batchOf(writes);
+        return (idempotencyKey == null
+                        ? CompletableFuture.completedFuture(WriteOptions.defaults())
+                        : claim(idempotencyKey, batch))
+                .thenCompose(options -> client.get().batch(batch, options))
+                .thenApply(result -> {
+                    if (result.refusal().isPresent()) {
+                        throw RingKvException.builder(result.refusal().get())
+                                .detail("failedIndex", result.failedIndex().orElseThrow())
+                                .build();
+                    }
+                    return new Written(result.revision(), 0);
+                });
+    }
+
+    private static Batch batchOf(List<Write> writes) {
+        Batch.Builder batch = Batch.builder();
+        writes.forEach(write -> write.addTo(batch));
+        return batch.build();
+    }
+
+    /**
+     * Binds an idempotency key to a request in the whole cluster, and returns the options for its write. The shard of the
+     * write alone would not notice a reuse with a key of another shard. So a write that can never change anything is
+     * first sent to a shard that depends only on the idempotency key, with a hash of the request in its condition.
+     */
+    private CompletableFuture<WriteOptions> claim(String idempotencyKey, Batch request) {
+        if (idempotencyKey.isEmpty() || idempotencyKey.length() > IDEMPOTENCY_KEY_CHARS_MAX) {
+            throw Failures.invalid("The idempotency key has " + idempotencyKey.length()
+                    + " characters; it must have 1 to " + IDEMPOTENCY_KEY_CHARS_MAX);
+        }
+        Bytes claim = Bytes.utf8("claim:" + idempotencyKey);
+        Expectation never = Expectation.revision(
+                IMPOSSIBLE_REVISION | (hash(request.toOperation().toByteArray()) >>> 2));
+        return client.get()
+                .compareAndDelete(claim, never, WriteOptions.defaults().withIdempotencyKey(claim))
+                .thenApply(
+                        refused -> WriteOptions.defaults().withIdempotencyKey(Bytes.utf8("write:" + idempotencyKey)));
+    }
+
+    /** The first 8 bytes of the SHA-256. */
+    public static long hash(byte[] bytes) {
+        try {
+            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
+                    .getLong();
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JDK has SHA-256", e);
+        }
+    }
+
+    /**
+     * Applies a write under a condition that a shard cannot evaluate. Reads the key, and writes if it has not changed
+     * since; otherwise starts again. The result is linearizable.
+     *
+     * @param read whether the value is read
+     */
+    public CompletableFuture<Updated> update(Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition) {
+        return update(write, read, condition, 1);
+    }
+
+    private CompletableFuture<Updated> update(
+            Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition, int round) {
+        return get(write.key(), read).thenCompose(before -> {
+            if (!condition.test(before)) {
+                return CompletableFuture.completedFuture(new Updated(before, Optional.empty()));
+            }
+            Expectation unchanged = before.map(entry -> Expectation.revision(entry.modRevision()))
+                    .orElse(Expectation.absent());
+            return write(write.expecting(unchanged))
+                    .thenApply(written -> new Updated(before, Optional.of(written)))
+                    .exceptionallyCompose(failure -> {
+                        if (Failures.of(failure).family() != ErrorFamily.CONDITION_FAILED) {
+                            throw Failures.of(failure);
+                        } else if (round == UPDATE_ROUNDS_MAX) {
+                            throw new RingKvException(
+                                    ErrorCode.OVERLOADED, "Other writers changed the key first, " + round + " times");
+                        }
+                        return update(write, read, condition, round + 1);
+                    });
+        });
+    }
+
+    /** Reads one page of keys in order. It has at most {@link ScanRequest#pageEntries} entries and about 1 MiB. */
+    public CompletableFuture<ScanPage> scan(ScanRequest request, Reservation memory) {
+        memory.need(request.keysOnly() ? KEY_SCAN_BYTES : SCAN_BYTES);
+        ScanCursor cursor = client.get().scan(request);
+        return cursor.nextPage().whenComplete((page, failure) -> cursor.close());
+    }
+
+    /** Passes the keys of a scan to the visitor, in order, until it returns false. */
+    public CompletableFuture<Void> visitKeys(ScanRequest request, Reservation memory, Predicate<Bytes> visitor) {
+        memory.need(KEY_SCAN_BYTES);
+        ScanCursor cursor = client.get().scan(request.withKeysOnly(true));
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        visitPages(cursor, visitor, done);
+        return done.whenComplete((nothing, failure) -> cursor.close());
+    }
+
+    /** Completes one future instead of chaining one per page, which would grow with the number of keys. */
+    private void visitPages(ScanCursor cursor, Predicate<Bytes> visitor, CompletableFuture<Void> done) {
+        var unused = cursor.nextPage()
+                .thenAcceptAsync(
+                        page -> {
+                            if (page.entries().stream().map(KeyValue::key).allMatch(visitor) && page.more()) {
+                                visitPages(cursor, visitor, done);
+                            } else {
+                                done.complete(null);
+                            }
+                        },
+                        loop)
+                .exceptionally(failure -> {
+                    done.completeExceptionally(failure);
+                    return null;
+                });
+    }
+
+    /** Returns the status of the cluster. */
+    public CompletableFuture<ClusterStatus> status() {
+        return client.get().status();
+    }
+}

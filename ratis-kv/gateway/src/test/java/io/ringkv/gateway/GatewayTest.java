@@ -1,0 +1,81 @@
+package io.ringkv.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ringkv.process.config.Config;
+import io.ringkv.process.config.ConfigLoader;
+import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+final class GatewayTest {
+    private static final String HOST = "127.0.0.1";
+
+    @AutoClose
+    private final EventLoops loops = EventLoops.start(1, "test-process");
+
+    @AutoClose
+    private final ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+
+    GatewayTest() throws IOException {}
+
+    /** The base port is such that the default HTTP port is the taken one. */
+    private Gateway gateway(String httpPort) {
+        Config config = new ConfigLoader(GatewayConfig.SETTINGS)
+                .flags(Map.of("http.port", httpPort))
+                .load();
+        HostPort base = new HostPort(HOST, taken.getLocalPort() - 3);
+        return new Gateway(
+                GatewayConfig.of(config),
+                new Gateway.Owner(HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health()));
+    }
+
+    @Test
+    void startsWithoutHttpIfTheDefaultPortIsTaken() {
+        try (Gateway gateway = gateway("auto")) {
+            gateway.open(List.of());
+
+            assertThat(gateway.addresses()).isEmpty();
+        }
+    }
+
+    @Test
+    void failsIfAPortThatWasAskedForIsTaken() {
+        try (Gateway gateway = gateway("+3")) {
+            assertThatThrownBy(() -> gateway.open(List.of()))
+                    .hasMessageContainingAll("PORT_IN_USE", "http port", ":" + taken.getLocalPort());
+        }
+    }
+
+    @Test
+    void leavesTheDefaultPortToAProcessOfTheClusterThatIsNotRunning() throws IOException {
+        taken.close();
+        try (Gateway gateway = gateway("auto")) {
+            gateway.open(List.of(HOST + ":" + taken.getLocalPort()));
+
+            assertThat(gateway.addresses()).isEmpty();
+        }
+    }
+
+    @Test
+    void anUnusedGatewayStartsNoThread() {
+        Set<Thread> before = Thread.getAllStackTraces().keySet();
+        try (Gateway gateway = gateway("0")) {
+            gateway.open(List.of());
+
+            assertThat(gateway.addresses()).containsOnlyKeys("http");
+            assertThat(Thread.getAllStackTraces().keySet())
+                    .noneMatch(thread ->
+                            !before.contains(thread) && thread.getName().startsWith("gateway"));
+        }
+    }
+}

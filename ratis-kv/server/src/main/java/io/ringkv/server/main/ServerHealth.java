@@ -1,0 +1,41 @@
+package io.ringkv.server.main;
+
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.gateway.Health;
+import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.server.replica.ShardReplica;
+import java.util.List;
+
+/** Decides when a server is ready for requests. */
+final class ServerHealth {
+    private ServerHealth() {}
+
+    static void addChecks(Health health, ServerId self, ShardMapPublisher maps, ReplicaHost host, DiskWatch disk) {
+        health.addReadiness(
+                "placement",
+                () -> maps.current().filter(map -> !map.shards().isEmpty()).isPresent());
+        health.addReadiness(
+                "replicas",
+                () -> host.replicas().stream()
+                        .allMatch(replica -> replica.division().running()));
+        health.addReadiness("leader", () -> knowsALeader(host.replicas()));
+        health.addReadiness("disk", () -> !disk.isReadOnly());
+        health.addReadiness(
+                "not-draining",
+                () -> maps.current()
+                        .map(map -> map.server(self))
+                        .filter(server -> server.state() == ServerState.DRAINING)
+                        .isEmpty());
+    }
+
+    /** One leader is enough: an election in one shard is no reason to avoid this server, but its isolation is. */
+    private static boolean knowsALeader(List<ShardReplica> replicas) {
+        return replicas.isEmpty()
+                || replicas.stream()
+                        .map(ShardReplica::division)
+                        .anyMatch(view -> view.leader() || view.leaderHint() != null);
+    }
+}
