@@ -213,6 +213,11 @@
 
 # ---- json ----
 
+# Port for one JSON object per line over plain TCP.
+# Value: off, a port (0 for any free one), or +N for the base port + N
+# Environment: RINGKV_JSON_PORT
+#json.port: off
+
 # ---- resp ----
 
 # ---- general ----

@@ -11,6 +11,7 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.gateway.api.HttpApi;
+import io.ringkv.gateway.api.JsonLinesProtocol;
 import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.http.Routes;
@@ -134,6 +135,7 @@ public final class Gateway implements AutoCloseable {
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
         OriginCheck origins = new OriginCheck(hosts);
         Supplier<Protocol> http = () -> new HttpProtocol(routes, origins);
+        open("json", config.json(), () -> new JsonLinesProtocol(store));
         open("http", config.http(), http);
         if (config.http().kind() == PortSetting.Kind.AUTO) {
             openDefaultPort(http, neighbours);

@@ -10,10 +10,11 @@ import java.util.List;
  * The settings of the gateway, which servers and managers share, and their values.
  *
  * @param http the HTTP port
+ * @param json the JSON lines port
  * @param allowedHosts further names that the header Host may have
  * @param pipelineDepth the most unanswered requests of a connection
  */
-public record GatewayConfig(PortSetting http, List<String> allowedHosts, int pipelineDepth) {
+public record GatewayConfig(PortSetting http, PortSetting json, List<String> allowedHosts, int pipelineDepth) {
 
     private static final Setting<PortSetting> HTTP_PORT = Setting.of(
             "http.port",
@@ -30,6 +31,12 @@ public record GatewayConfig(PortSetting http, List<String> allowedHosts, int pip
                     + " addresses, names without a dot, listen-host and advertise-host are always allowed. Other names"
                     + " are refused, because a web page can point its own name at this host.");
 
+    private static final Setting<PortSetting> JSON_PORT = Setting.of(
+            "json.port",
+            new PortSetting.Type(false),
+            PortSetting.OFF,
+            "Port for one JSON object per line over plain TCP.");
+
     private static final Setting<Integer> PIPELINE_DEPTH = Setting.of(
                     "pipeline-depth",
                     SettingTypes.integer(1, 1_024),
@@ -40,7 +47,7 @@ public record GatewayConfig(PortSetting http, List<String> allowedHosts, int pip
             .withEffects("pipelining is slow", "one connection can delay the others");
 
     /** All settings of the gateway. */
-    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, PIPELINE_DEPTH);
+    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, JSON_PORT, PIPELINE_DEPTH);
 
     /** The default of every setting. */
     public static final GatewayConfig DEFAULTS = of(Config.defaults(SETTINGS));
@@ -52,6 +59,7 @@ public record GatewayConfig(PortSetting http, List<String> allowedHosts, int pip
 
     /** Reads the values from a configuration that includes {@link #SETTINGS}. */
     public static GatewayConfig of(Config config) {
-        return new GatewayConfig(config.get(HTTP_PORT), config.get(ALLOWED_HOSTS), config.get(PIPELINE_DEPTH));
+        return new GatewayConfig(
+                config.get(HTTP_PORT), config.get(JSON_PORT), config.get(ALLOWED_HOSTS), config.get(PIPELINE_DEPTH));
     }
 }

@@ -1,0 +1,141 @@
+package io.ringkv.gateway.api;
+
+import io.netty.buffer.ByteBuf;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.Consistency;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.json.Json;
+import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.Write;
+import io.ringkv.gateway.net.Call;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.LineReader;
+import io.ringkv.gateway.net.Protocol;
+import io.ringkv.gateway.net.Reservation;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** One JSON object per line in each direction. An invalid request gets an error, and the connection stays open. */
+public final class JsonLinesProtocol implements Protocol {
+    private static final int ID_CHARS_MAX = 255;
+
+    private final Store store;
+    private final JsonApi api;
+    private final LineReader lines = new LineReader("JSON lines", Json.REQUEST_BYTES_MAX);
+
+    private record Operation(
+            List<Bytes> keys, boolean isRead, Function<Reservation, CompletableFuture<Map<String, Object>>> action) {}
+
+    /** Starts a connection. */
+    public JsonLinesProtocol(Store store) {
+        this.store = store;
+        this.api = new JsonApi(store);
+    }
+
+    @Override
+    public @Nullable Call next(ByteBuf input, boolean ended) {
+        String line = lines.next(input, ended);
+        if (line == null) {
+            return null;
+        } else if (line.isBlank()) {
+            return Call.of(new byte[0]);
+        }
+        Object id = null;
+        try {
+            Fields fields = Fields.ofObject(Json.parse(Bytes.wrap(line.getBytes(StandardCharsets.ISO_8859_1))));
+            id = idOf(fields);
+            Operation operation = operationOf(fields);
+            fields.end();
+            return new Exchange(operation, id);
+        } catch (RingKvException e) {
+            return Call.of(encode(Json.error(e), id));
+        }
+    }
+
+    private static @Nullable Object idOf(Fields fields) {
+        Object id = fields.take("id");
+        if (id instanceof BigInteger number && number.bitLength() < Long.SIZE) {
+            return number.longValue();
+        } else if (id == null || (id instanceof String text && text.length() <= ID_CHARS_MAX)) {
+            return id;
+        }
+        throw fields.invalid("id", "must be a whole number or a string of at most " + ID_CHARS_MAX + " characters");
+    }
+
+    private Operation operationOf(Fields fields) {
+        String name = Objects.requireNonNullElse(fields.text("op"), "");
+        return switch (name) {
+            case "get" -> {
+                Bytes key = JsonApi.keyOf(fields);
+                Consistency consistency = fields.consistency();
+                yield new Operation(
+                        List.of(key),
+                        true,
+                        memory -> api.get(key, consistency)
+                                .thenApply(entry -> JsonApi.describe(entry, true, Json.document())));
+            }
+            case "put", "delete", "increment" -> {
+                Write write = JsonApi.writeOf(name, fields);
+                String once = fields.text("idempotencyKey");
+                yield new Operation(
+                        List.of(write.key()),
+                        false,
+                        memory -> store.write(write, once).thenApply(written -> JsonApi.describe(write, written)));
+            }
+            case "batch" -> {
+                List<Write> writes = JsonApi.batchOf(fields);
+                String once = fields.text("idempotencyKey");
+                yield new Operation(
+                        writes.stream().map(Write::key).toList(),
+                        false,
+                        memory -> store.batch(writes, once).thenApply(JsonApi::describe));
+            }
+            case "scan" -> {
+                ScanRequest scan = JsonApi.scanOf(fields);
+                yield new Operation(List.of(), true, memory -> api.scan(scan, memory));
+            }
+            case "status" -> new Operation(List.of(), true, memory -> api.status());
+            case "ping" -> new Operation(List.of(), true, memory -> CompletableFuture.completedFuture(Json.document()));
+            default -> throw fields.invalid("op", "must be get, put, delete, increment, batch, scan, status or ping");
+        };
+    }
+
+    @Override
+    public byte[] refusal(RingKvException reason) {
+        return encode(Json.error(reason), null);
+    }
+
+    private static byte[] encode(Map<String, Object> document, @Nullable Object id) {
+        if (id != null) {
+            document.put("id", id);
+        }
+        return Json.line(document);
+    }
+
+    private record Exchange(Operation operation, @Nullable Object id) implements Call {
+        @Override
+        public CompletableFuture<byte[]> run(Reservation memory) {
+            return CompletableFuture.completedFuture(memory)
+                    .thenCompose(operation.action)
+                    .exceptionally(failure -> Json.error(Failures.of(failure)))
+                    .thenApply(document -> encode(document, id));
+        }
+
+        @Override
+        public List<Bytes> keys() {
+            return operation.keys;
+        }
+
+        @Override
+        public boolean isRead() {
+            return operation.isRead;
+        }
+    }
+}
