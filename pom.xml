@@ -67,10 +67,12 @@
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>2.22.4</jackson.version>
     <japicmp.version>0.23.1</japicmp.version>
+    <jedis.version>7.5.3</jedis.version>
     <jline.version>3.30.17</jline.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>5.14.4</junit.version>
     <kotlin.version>1.9.25</kotlin.version>
+    <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <logback.version>1.5.38</logback.version>
     <lz4.version>1.14.1</lz4.version>
     <mapdb.version>3.1.0</mapdb.version>
@@ -228,6 +230,11 @@
         <version>${picocli.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.lettuce</groupId>
+        <artifactId>lettuce-core</artifactId>
+        <version>${lettuce.version}</version>
+      </dependency>
+      <dependency>
         <groupId>io.micrometer</groupId>
         <artifactId>micrometer-core</artifactId>
         <version>${micrometer.version}</version>
@@ -311,6 +318,11 @@
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
         <version>${snakeyaml-engine.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>redis.clients</groupId>
+        <artifactId>jedis</artifactId>
+        <version>${jedis.version}</version>
       </dependency>
 
       <!-- Its users ask for different versions; the newest that any of them asks for. -->

@@ -366,6 +366,11 @@
 
 # ---- resp ----
 
+# Port for the Redis protocol, such as 6379.
+# Value: off, a port (0 for any free one), or +N for the base port + N
+# Environment: RINGKV_RESP_PORT
+#resp.port: off
+
 # ---- general ----
 
 # Maximum number of unanswered requests of a Redis or JSON lines connection. Those with a common key

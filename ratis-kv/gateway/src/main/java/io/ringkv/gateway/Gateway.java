@@ -19,6 +19,7 @@ import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.gateway.net.Protocol;
+import io.ringkv.gateway.resp.RespProtocol;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -135,6 +136,7 @@ public final class Gateway implements AutoCloseable {
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
         OriginCheck origins = new OriginCheck(hosts);
         Supplier<Protocol> http = () -> new HttpProtocol(routes, origins);
+        open("resp", config.resp(), RespProtocol.factory(store));
         open("json", config.json(), () -> new JsonLinesProtocol(store));
         open("http", config.http(), http);
         if (config.http().kind() == PortSetting.Kind.AUTO) {

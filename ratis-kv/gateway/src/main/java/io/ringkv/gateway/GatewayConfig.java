@@ -11,10 +11,12 @@ import java.util.List;
  *
  * @param http the HTTP port
  * @param json the JSON lines port
+ * @param resp the port of the Redis protocol
  * @param allowedHosts further names that the header Host may have
  * @param pipelineDepth the most unanswered requests of a connection
  */
-public record GatewayConfig(PortSetting http, PortSetting json, List<String> allowedHosts, int pipelineDepth) {
+public record GatewayConfig(
+        PortSetting http, PortSetting json, PortSetting resp, List<String> allowedHosts, int pipelineDepth) {
 
     private static final Setting<PortSetting> HTTP_PORT = Setting.of(
             "http.port",
@@ -37,6 +39,9 @@ public record GatewayConfig(PortSetting http, PortSetting json, List<String> all
             PortSetting.OFF,
             "Port for one JSON object per line over plain TCP.");
 
+    private static final Setting<PortSetting> RESP_PORT = Setting.of(
+            "resp.port", new PortSetting.Type(false), PortSetting.OFF, "Port for the Redis protocol, such as 6379.");
+
     private static final Setting<Integer> PIPELINE_DEPTH = Setting.of(
                     "pipeline-depth",
                     SettingTypes.integer(1, 1_024),
@@ -47,7 +52,7 @@ public record GatewayConfig(PortSetting http, PortSetting json, List<String> all
             .withEffects("pipelining is slow", "one connection can delay the others");
 
     /** All settings of the gateway. */
-    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, JSON_PORT, PIPELINE_DEPTH);
+    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, JSON_PORT, RESP_PORT, PIPELINE_DEPTH);
 
     /** The default of every setting. */
     public static final GatewayConfig DEFAULTS = of(Config.defaults(SETTINGS));
@@ -60,6 +65,10 @@ public record GatewayConfig(PortSetting http, PortSetting json, List<String> all
     /** Reads the values from a configuration that includes {@link #SETTINGS}. */
     public static GatewayConfig of(Config config) {
         return new GatewayConfig(
-                config.get(HTTP_PORT), config.get(JSON_PORT), config.get(ALLOWED_HOSTS), config.get(PIPELINE_DEPTH));
+                config.get(HTTP_PORT),
+                config.get(JSON_PORT),
+                config.get(RESP_PORT),
+                config.get(ALLOWED_HOSTS),
+                config.get(PIPELINE_DEPTH));
     }
 }

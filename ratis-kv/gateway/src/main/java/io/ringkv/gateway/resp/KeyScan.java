@@ -1,0 +1,120 @@
+package io.ringkv.gateway.resp;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.ScanPage;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.net.Call;
+import io.ringkv.gateway.net.Reservation;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
+
+/**
+ * SCAN and DBSIZE.
+ *
+ * <p>Clients hold a cursor in a 64-bit or even a floating-point number, which is too small for a key. So the cursor is a
+ * 53-bit hash of the next key, and the keys of recent cursors are cached. An unknown cursor, such as one from another
+ * process, is found by hashing the keys from the beginning. If its key was deleted, the scan starts again: SCAN may
+ * return a key twice, but must not miss one.
+ *
+ * <p>Used on the gateway's event loop.
+ */
+final class KeyScan {
+    private static final int CURSOR_BITS = 53;
+    private static final int CACHED_CURSORS = 1_024;
+    private static final int COUNT_DEFAULT = 256;
+    private static final Pattern CURSOR = Pattern.compile("[0-9]{1,20}");
+
+    private final Store store;
+    private final Map<Long, Bytes> keysByCursor = new LinkedHashMap<>(16, 0.75f, true);
+
+    KeyScan(Store store) {
+        this.store = store;
+    }
+
+    Call count(Command command) {
+        command.expect(0, 0);
+        return memory -> {
+            AtomicLong count = new AtomicLong();
+            return store.visitKeys(ScanRequest.all(), memory, key -> count.incrementAndGet() > 0)
+                    .thenApply(done -> Resp.integer(count.get()));
+        };
+    }
+
+    Call scan(Command command) {
+        String cursor = command.expect(1, Integer.MAX_VALUE).argument(0).toUtf8();
+        if (!CURSOR.matcher(cursor).matches()) {
+            throw new Command.Refusal("ERR invalid cursor");
+        }
+        Glob glob = new Glob(Bytes.utf8("*"));
+        long count = COUNT_DEFAULT;
+        boolean isOtherType = false;
+        for (int at = 1; at < command.arguments().size(); at += 2) {
+            switch (command.option(at)) {
+                case "MATCH" -> glob = new Glob(command.argument(at + 1));
+                case "COUNT" -> count = command.integer(at + 1);
+                case "TYPE" -> isOtherType = !command.option(at + 1).equals("STRING");
+                default -> throw command.unsupported(at);
+            }
+        }
+        if (count < 1) {
+            throw new Command.Refusal("ERR syntax error");
+        } else if (isOtherType) {
+            return Call.of(reply(0, List.of()));
+        }
+        // A page has one key more than is returned, which becomes the cursor.
+        int entries = (int) Math.min(count, Limits.MAX_SCAN_PAGE_ENTRIES - 1) + 1;
+        Glob pattern = glob;
+        ScanRequest all = ScanRequest.prefix(glob.prefix()).withKeysOnly(true);
+        return memory -> startOf(new BigInteger(cursor).longValue(), all, memory)
+                .thenCompose(start ->
+                        store.scan(all.withStart(start).withPageEntries(entries).withLimit(entries + 1L), memory))
+                .thenApply(page -> reply(page, pattern));
+    }
+
+    private CompletableFuture<Bytes> startOf(long cursor, ScanRequest all, Reservation memory) {
+        Bytes cached = cursor == 0 ? Bytes.empty() : keysByCursor.get(cursor);
+        if (cached != null) {
+            return CompletableFuture.completedFuture(cached);
+        }
+        List<Bytes> found = new ArrayList<>();
+        return store.visitKeys(all, memory, key -> {
+                    if (cursorOf(key) == cursor) {
+                        found.add(key);
+                    }
+                    return found.isEmpty();
+                })
+                .thenApply(done -> found.isEmpty() ? Bytes.empty() : found.get(0));
+    }
+
+    private static long cursorOf(Bytes key) {
+        return Math.max(1, Store.hash(key.toByteArray()) >>> (Long.SIZE - CURSOR_BITS));
+    }
+
+    private byte[] reply(ScanPage page, Glob glob) {
+        List<Bytes> keys =
+                new ArrayList<>(page.entries().stream().map(KeyValue::key).toList());
+        long cursor = 0;
+        if (page.more()) {
+            Bytes next = keys.remove(keys.size() - 1);
+            cursor = cursorOf(next);
+            keysByCursor.put(cursor, next);
+            if (keysByCursor.size() > CACHED_CURSORS) {
+                keysByCursor.remove(keysByCursor.keySet().iterator().next());
+            }
+        }
+        return reply(cursor, keys.stream().filter(glob::matches).map(Resp::bulk).toList());
+    }
+
+    private static byte[] reply(long cursor, List<byte[]> keys) {
+        return Resp.array(List.of(Resp.bulk(Long.toString(cursor)), Resp.array(keys)));
+    }
+}

@@ -1,0 +1,74 @@
+package io.ringkv.gateway.resp;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.RingKvException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+
+/** Encodes replies. RESP3 differs from RESP2 only in null and in maps. */
+enum Resp {
+    V2("$-1\r\n"),
+    V3("_\r\n");
+
+    static final byte[] OK = line("+OK");
+
+    private final String nil;
+
+    Resp(String nil) {
+        this.nil = nil;
+    }
+
+    byte[] value(Optional<Bytes> value) {
+        return value.map(Resp::bulk).orElseGet(() -> nil.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    /** @param items names and values in turn */
+    byte[] map(List<byte[]> items) {
+        return this == V2 ? array(items) : join("%" + items.size() / 2, items);
+    }
+
+    static byte[] array(List<byte[]> items) {
+        return join("*" + items.size(), items);
+    }
+
+    static byte[] bulk(Bytes bytes) {
+        return join("$" + bytes.size(), List.of(bytes.toByteArray(), line("")));
+    }
+
+    static byte[] bulk(String text) {
+        return bulk(Bytes.utf8(text));
+    }
+
+    static byte[] integer(long number) {
+        return line(":" + number);
+    }
+
+    static byte[] error(String message) {
+        return line("-" + message.replaceAll("\\p{Cc}", " "));
+    }
+
+    /** Clients match the text of Redis' own errors, so that comes first where there is one. */
+    static byte[] error(RingKvException failure) {
+        String redis = switch (failure.code()) {
+            case NOT_A_COUNTER -> "value is not an integer or out of range. ";
+            case COUNTER_OVERFLOW -> "increment or decrement would overflow. ";
+            default -> "";
+        };
+        return error("ERR " + redis + failure.getMessage());
+    }
+
+    static byte[] line(String text) {
+        return (text + "\r\n").getBytes(StandardCharsets.UTF_8);
+    }
+
+    private static byte[] join(String header, List<byte[]> parts) {
+        byte[] first = line(header);
+        ByteBuffer all = ByteBuffer.allocate(first.length
+                        + parts.stream().mapToInt(part -> part.length).sum())
+                .put(first);
+        parts.forEach(all::put);
+        return all.array();
+    }
+}

@@ -1,0 +1,113 @@
+package io.ringkv.gateway.resp;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.net.Protocol;
+import io.ringkv.gateway.net.TestConnection;
+import java.util.function.Supplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class RespProtocolTest {
+    private static final Supplier<Protocol> PROTOCOLS = RespProtocol.factory(new Store(
+            () -> {
+                throw new RingKvException(ErrorCode.STARTING, "The command is valid");
+            },
+            Runnable::run));
+
+    private final TestConnection connection = new TestConnection(PROTOCOLS.get());
+
+    @Test
+    void readsACommandThatArrivesByteByByte() {
+        StringBuilder replies = new StringBuilder();
+        "*2\r\n$4\r\necho\r\n$4\r\n\r\n\0*\r\n\r\nPING\n"
+                .chars()
+                .forEach(c -> replies.append(connection.send(Character.toString(c))));
+
+        assertThat(replies).hasToString("$4\r\n\r\n\0*\r\n+PONG\r\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            ECHO "a \\x41\\""       | a A"
+            ECHO {"a":1}            | {"a":1}
+            ECHO 'C:\\temp'         | C:\\temp
+            hset a b c              | -ERR unknown command 'hset'
+            GET                     | -ERR wrong number of arguments for 'get' command
+            GET ""                  | KEY_EMPTY
+            SET a b EX 10           | does not support 'SET EX'
+            SET a b NX XX           | -ERR syntax error
+            INCRBY a 1.5            | -ERR value is not an integer
+            SCAN x                  | -ERR invalid cursor
+            SELECT 1                | -ERR DB index
+            HELLO 4                 | -NOPROTO
+            HELLO 3                 | %7
+            CONFIG SET dir /tmp     | does not support 'CONFIG SET'
+            """)
+    void answersAndKeepsTheConnection(String command, String reply) {
+        assertThat(connection.send(command + "\r\n")).contains(reply);
+        assertThat(connection.isOpen()).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "POST / HTTP/1.1\r\nHost: localhost\r\n\r\n",
+                "GET /key HTTP/1.1\r\n",
+                "\026\003\001hello\n",
+                "*2147483647\r\n",
+                "*1\r\n*1\r\n",
+                "*1\r\n$-1\r\n",
+                "*1\r\n$999999999999\r\n",
+                "*1\r\n$1\r\nab\r\n"
+            })
+    void runsNothingAfterInputThatIsNotResp(String beginning) {
+        assertThat(connection.send(beginning + "PING\r\n").lines())
+                .singleElement()
+                .asString()
+                .matches("-ERR (MALFORMED_FRAME|FRAME_TOO_LARGE).*");
+        assertThat(connection.isOpen()).isFalse();
+    }
+
+    @Test
+    void appliesNoWriteOfARefusedTransaction() {
+        assertThat(connection.send("MULTI\r\nSET a b\r\nEXEC\r\nSET a b\r\n"))
+                .containsSubsequence(
+                        "unknown command 'MULTI'",
+                        "follows a refused MULTI",
+                        "unknown command 'EXEC'",
+                        "The command is valid");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "user:*, user:, user:, true",
+        "a?c, a, abc, true",
+        "a?c, a, abcd, false",
+        "*a*b, '', xaxbab, true",
+        "[a-c][^x]*, '', by, true",
+        "[a-c][^x]*, '', bx, false",
+        "a\\*b, a*b, a*b, true",
+        "a[], a, a, false"
+    })
+    void matchesPatterns(String pattern, String prefix, String key, boolean matches) {
+        Glob glob = new Glob(Bytes.utf8(pattern));
+
+        assertThat(glob.prefix()).isEqualTo(Bytes.utf8(prefix));
+        assertThat(glob.matches(Bytes.utf8(key))).isEqualTo(matches);
+    }
+
+    @Test
+    void survivesDamagedCommands() {
+        TestConnection.fuzz(
+                PROTOCOLS,
+                "*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\nvv\r\n$3\r\nGET\r\nHELLO 3 SETNAME \"a\\x41\"\r\n"
+                        + "SCAN 12 MATCH a[^b-c\\]]*? COUNT 10\r\nDECRBY n 5\r\nDECR n\r\nDEL a 'b c'\r\nCONFIG GET save");
+    }
+}
