@@ -37,6 +37,7 @@ import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftGroupMemberId;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.exceptions.GroupMismatchException;
 import org.apache.ratis.server.RaftServer;
@@ -72,6 +73,7 @@ public final class RaftNode implements AutoCloseable {
     private final RaftRpcInterceptor interceptor;
     private final Replicator replicator;
     private final MemberAddresses addresses;
+    private final RaftMetrics metrics;
     private final RaftSettingsView settings;
     private final ClientId clientId = ClientId.randomId();
     private final AtomicLong callIds = new AtomicLong();
@@ -87,7 +89,9 @@ public final class RaftNode implements AutoCloseable {
             TransferRate rate,
             RaftRpcInterceptor interceptor,
             Replicator replicator,
-            MemberAddresses addresses) {
+            MemberAddresses addresses,
+            RaftMetrics metrics) {
+        this.metrics = metrics;
         this.server = server;
         this.rate = rate;
         this.interceptor = interceptor;
@@ -132,6 +136,7 @@ public final class RaftNode implements AutoCloseable {
         RaftPort port = new RaftPort(new IncomingSnapshots(settings.storageDirectory()), interceptor);
         Replicator replicator = new Replicator(settings.electionTimeoutMinMillis());
         MemberAddresses addresses = new MemberAddresses(names);
+        RaftMetrics metrics = new RaftMetrics();
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))
                 .setProperties(properties)
@@ -140,6 +145,8 @@ public final class RaftNode implements AutoCloseable {
                 .setStateMachineRegistry(group -> {
                     LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));
                     machine.attachFiles(interceptor.file(group), settings.storageDirectory());
+                    machine.attachMetrics(metrics);
+                    metrics.watch(RaftGroupMemberId.valueOf(RaftIds.peer(id), group));
                     return machine;
                 })
                 .build();
@@ -156,7 +163,7 @@ public final class RaftNode implements AutoCloseable {
                 RaftServerConfigKeys.STORAGE_DIR_KEY,
                 settings.storageDirectory().toString());
         addresses.install(server.getServerRpc());
-        return new RaftNode(server, settings, rate, interceptor, replicator, addresses);
+        return new RaftNode(server, settings, rate, interceptor, replicator, addresses, metrics);
     }
 
     /**
@@ -219,6 +226,11 @@ public final class RaftNode implements AutoCloseable {
     /** The follower's side of the replication streams, for a listener on these loops. */
     public ServerServiceDefinition replicationService(EventLoopGroup loops) {
         return new ReplicationService(server, interceptor, loops).bindService();
+    }
+
+    /** The fsyncs and elections of all groups. */
+    public RaftMetrics metrics() {
+        return metrics;
     }
 
     /** Bytes of snapshots that were sent so far, to all others together. */

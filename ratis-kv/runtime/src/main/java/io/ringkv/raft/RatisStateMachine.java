@@ -62,6 +62,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     private volatile @Nullable AckStateFile ackStateFile;
     private volatile @Nullable Path storageDirectory;
     private volatile @Nullable SegmentSync segments;
+    private volatile @Nullable RaftMetrics metrics;
     private final TruncatedLog truncated = new TruncatedLog();
     private final LogCache cache = new LogCache(() -> division().getRaftLog());
 
@@ -262,6 +263,10 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     @Override
     public final void notifyLeaderReady() {
         leader = true;
+        RaftMetrics counts = metrics;
+        if (counts != null) {
+            counts.becameLeader();
+        }
         onLeaderReady(currentTerm());
     }
 
@@ -336,6 +341,10 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     final void attachFiles(@Nullable AckStateFile file, Path storage) {
         ackStateFile = file;
         storageDirectory = storage;
+    }
+
+    final void attachMetrics(RaftMetrics counts) {
+        metrics = counts;
     }
 
     /** Records the commit of a locally proposed entry, before the proposer gets the outcome. */

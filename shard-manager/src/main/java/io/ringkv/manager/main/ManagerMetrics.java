@@ -1,5 +1,6 @@
 package io.ringkv.manager.main;
 
+import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.shardmap.ServerState;
@@ -22,6 +23,12 @@ final class ManagerMetrics {
                 .register(registry);
         Gauge.builder("ringkv_shards", raft, of -> of.state().shards().size())
                 .description("Number of shards in the cluster")
+                .register(registry);
+        var unused = FunctionCounter.builder(
+                        "ringkv_operations_started_total",
+                        raft,
+                        of -> of.state().operations().started())
+                .description("Operations started since the cluster was created")
                 .register(registry);
         for (ServerState state : ServerState.values()) {
             if (state != ServerState.SUSPECT) {

@@ -1,7 +1,5 @@
 package io.ringkv.manager.main;
 
-import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -12,6 +10,7 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
+import io.ringkv.gateway.console.MetricsRoute;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
@@ -35,6 +34,8 @@ import io.ringkv.manager.service.CoordinationService;
 import io.ringkv.manager.service.ManagerService;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
+import io.ringkv.metrics.ProcessMetrics;
+import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.DirectoryWatch;
@@ -51,6 +52,7 @@ import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.raft.RatisSettings;
+import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -101,6 +103,7 @@ public final class ManagerProcess implements AutoCloseable {
     private final MemberControl members;
     private final ChannelCache channels;
     private final ScheduledExecutorService controlThread;
+    private final ProcessMetrics metrics = new ProcessMetrics();
     private final ManagerAddressBook book = new ManagerAddressBook();
     private final Health health = new Health();
     private final Gateway gateway;
@@ -180,23 +183,20 @@ public final class ManagerProcess implements AutoCloseable {
      *     {@code DATA_DIRECTORY_FOREIGN}, {@code DATA_DIRECTORY_UNREADABLE}, {@code ADDRESS_CHANGED}
      */
     public static ManagerProcess start(ManagerConfig config) {
-        return start(config, NanoClock.system(), InstantSource.system(), new SimpleMeterRegistry());
+        return start(config, NanoClock.system(), InstantSource.system());
     }
 
     /**
-     * The same with the given clocks and meter registry.
+     * The same with the given clocks.
      *
      * @param clock measures
      * @param wallClock time of day, for the log
-     * @param registry where this manager's gauges are added
      */
-    public static ManagerProcess start(
-            ManagerConfig config, NanoClock clock, InstantSource wallClock, MeterRegistry registry) {
+    public static ManagerProcess start(ManagerConfig config, NanoClock clock, InstantSource wallClock) {
         ManagerFormatCheck.run(config.dataDirectory());
         CloseStack closing = new CloseStack();
         try {
             ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);
-            ManagerMetrics.bind(registry, process.raft);
             process.health.setRunning(true);
             ManagerRecord self = process.self();
             LOG.info(
@@ -375,6 +375,9 @@ public final class ManagerProcess implements AutoCloseable {
                                 .filter(map -> map.manager(self().id()) == null)
                                 .isPresent());
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
+        ManagerMetrics.bind(metrics.registry(), raft);
+        closing.add(metrics).addSource(this::sample);
+        MetricsRoute.add(opened.routes(), metrics);
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
@@ -408,6 +411,21 @@ public final class ManagerProcess implements AutoCloseable {
     /** Its HTTP, JSON lines and Redis ports. */
     public Gateway gateway() {
         return gateway;
+    }
+
+    private void sample(Samples samples) {
+        ProcessIdentity own = selfDescription.identity();
+        samples.process(
+                "manager", self().label(), own.getDiskFreeBytes(), own.getDiskTotalBytes(), own.getLossesCount());
+        raft.metrics().sample(samples);
+        if (isLeader()) {
+            ClusterMetrics.sample(samples, control.status().thenCompose(members::complete));
+        }
+    }
+
+    /** Its metrics. */
+    public ProcessMetrics metrics() {
+        return metrics;
     }
 
     /** The state of the cluster as far as this manager has applied its log. */

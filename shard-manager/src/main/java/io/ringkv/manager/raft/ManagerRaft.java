@@ -21,6 +21,7 @@ import io.ringkv.raft.LeadershipHandover;
 import io.ringkv.raft.ProposalException;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftMember;
+import io.ringkv.raft.RaftMetrics;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
@@ -140,6 +141,11 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     /** Where Raft reaches the other members. */
     public MemberAddresses addresses() {
         return node.addresses();
+    }
+
+    /** The fsyncs and elections of this member. */
+    public RaftMetrics metrics() {
+        return node.metrics();
     }
 
     /** The port of Raft. */

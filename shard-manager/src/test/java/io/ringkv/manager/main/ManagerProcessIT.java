@@ -3,7 +3,7 @@ package io.ringkv.manager.main;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
@@ -22,7 +22,6 @@ import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -101,11 +100,8 @@ class ManagerProcessIT {
     void keepsHistoryInOrderWhenTheClockIsSetBack() {
         long today = 1_800_000_000_000L;
         AtomicLong wallMillis = new AtomicLong(today);
-        try (ManagerProcess process = ManagerProcess.start(
-                config(),
-                NanoClock.system(),
-                () -> Instant.ofEpochMilli(wallMillis.get()),
-                new SimpleMeterRegistry())) {
+        try (ManagerProcess process =
+                ManagerProcess.start(config(), NanoClock.system(), () -> Instant.ofEpochMilli(wallMillis.get()))) {
             bootstrap(process);
             wallMillis.set(today - TimeUnit.DAYS.toMillis(400));
 
@@ -143,9 +139,8 @@ class ManagerProcessIT {
 
     @Test
     void measuresItself() {
-        SimpleMeterRegistry registry = new SimpleMeterRegistry();
-        try (ManagerProcess process =
-                ManagerProcess.start(config(), NanoClock.system(), InstantSource.system(), registry)) {
+        try (ManagerProcess process = ManagerProcess.start(config())) {
+            MeterRegistry registry = process.metrics().registry();
             assertThat(registry.get("ringkv_manager_is_leader").gauge().value()).isZero();
             bootstrap(process);
             awaitLeader(process);

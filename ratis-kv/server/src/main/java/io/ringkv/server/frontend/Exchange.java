@@ -4,6 +4,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.RequestHeader;
+import io.ringkv.server.frontend.read.LeaderRevisionClient;
+import java.util.Arrays;
 
 /**
  * Tracks one request from its arrival to its reply.
@@ -11,6 +13,8 @@ import io.ringkv.server.frontend.codec.RequestHeader;
  * <p>A request is answered once. A second reply is dropped, because the client could match it to another request.
  */
 public final class Exchange {
+    private static final byte[] EMPTY_SCAN = LeaderRevisionClient.EMPTY_SCAN.toByteArray();
+
     private final RequestHeader request;
     private final OperationType type;
     private final ReplySink sink;
@@ -52,7 +56,22 @@ public final class Exchange {
             answered = true;
         }
         ErrorCode code = answer.code();
-        metrics.answered(type, code.family(), nowNanos - arrivedNanos);
+        if (!asksForRevision()) {
+            metrics.answered(type, code.family(), nowNanos - arrivedNanos);
+        }
         sink.send(request, answer);
+    }
+
+    /** Followers do that all the time; counted as requests, it would make an idle cluster look busy. */
+    private boolean asksForRevision() {
+        return type == OperationType.OPERATION_TYPE_SCAN
+                && request.bodyLength == EMPTY_SCAN.length
+                && Arrays.equals(
+                        request.frame,
+                        request.bodyOffset,
+                        request.bodyOffset + request.bodyLength,
+                        EMPTY_SCAN,
+                        0,
+                        EMPTY_SCAN.length);
     }
 }

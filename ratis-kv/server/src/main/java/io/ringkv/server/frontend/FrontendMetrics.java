@@ -3,28 +3,33 @@ package io.ringkv.server.frontend;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.Timer;
 import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.metrics.LatencyHistogram;
+import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.OperationType;
-import io.ringkv.server.frontend.codec.OperationBody;
+import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
 
-/** The frontend's metrics. Request timers are registered on first use. Thread-safe. */
+/** The frontend's metrics. Thread-safe. */
 public final class FrontendMetrics {
-    private record Kind(OperationType type, ErrorFamily outcome) {}
+    private static final List<OperationType> TYPES = List.of(OperationType.values());
+    private static final List<ErrorFamily> OUTCOMES = List.of(ErrorFamily.values());
 
     private final MeterRegistry registry;
-    private final ConcurrentMap<Kind, Timer> requests = new ConcurrentHashMap<>();
+
+    /** A histogram for each type and outcome, created on first use because most pairs never occur. */
+    private final AtomicReferenceArray<@Nullable LatencyHistogram> requests =
+            new AtomicReferenceArray<>(TYPES.size() * OUTCOMES.size());
+
     private final Counter malformedFrames;
     private final Counter refusedStreams;
     private final Counter stuckStreams;
     private final Counter framesIn;
     private final Counter framesOut;
-    private final AtomicInteger streams;
+    private final AtomicInteger streams = new AtomicInteger();
 
     public FrontendMetrics(MeterRegistry registry) {
         this.registry = registry;
@@ -43,7 +48,9 @@ public final class FrontendMetrics {
         framesOut = Counter.builder("ringkv_frontend_sent_frames_total")
                 .description("Frames sent on batch streams")
                 .register(registry);
-        streams = registry.gauge("ringkv_frontend_streams", new AtomicInteger());
+        Gauge.builder("ringkv_frontend_streams", streams, AtomicInteger::get)
+                .description("Open batch streams")
+                .register(registry);
     }
 
     /** Shows how much memory unanswered requests take, and results that wait for their clients. */
@@ -56,20 +63,39 @@ public final class FrontendMetrics {
                 .register(registry);
     }
 
+    /** Runs for every request, so it must not allocate or lock. */
     void answered(OperationType type, ErrorFamily outcome, long nanos) {
-        Kind kind = new Kind(type, outcome);
-        // Try a plain get first: computeIfAbsent may lock, and this runs for every request.
-        Timer known = requests.get(kind);
-        Timer timer = known == null ? requests.computeIfAbsent(kind, this::timer) : known;
-        timer.record(nanos, TimeUnit.NANOSECONDS);
+        int index = indexOf(type, outcome);
+        LatencyHistogram durations = requests.get(index);
+        while (durations == null) {
+            requests.compareAndSet(index, null, new LatencyHistogram());
+            durations = requests.get(index);
+        }
+        durations.record(nanos);
     }
 
-    private Timer timer(Kind kind) {
-        return Timer.builder("ringkv_request_duration_seconds")
-                .description("Time from the arrival of a request to its answer")
-                .tag("op", OperationBody.nameOf(kind.type()).toLowerCase(Locale.ROOT))
-                .tag("outcome", kind.outcome().name().toLowerCase(Locale.ROOT))
-                .register(registry);
+    @SuppressWarnings({"EnumOrdinal", "ProtocolBufferOrdinal"}) // The index is never stored or sent.
+    private static int indexOf(OperationType type, ErrorFamily outcome) {
+        return type.ordinal() * OUTCOMES.size() + outcome.ordinal();
+    }
+
+    /** Adds the durations of requests to a scrape. */
+    public void sample(Samples samples) {
+        for (OperationType type : TYPES) {
+            for (ErrorFamily outcome : OUTCOMES) {
+                LatencyHistogram durations = requests.get(indexOf(type, outcome));
+                if (durations != null) {
+                    samples.histogram(
+                            "ringkv_request_duration_seconds",
+                            "Time from the arrival of a request to its answer",
+                            durations,
+                            "op",
+                            type.name().replace("OPERATION_TYPE_", "").toLowerCase(Locale.ROOT),
+                            "outcome",
+                            outcome.name().toLowerCase(Locale.ROOT));
+                }
+            }
+        }
     }
 
     void malformedFrame() {

@@ -1,6 +1,5 @@
 package io.ringkv.server.main;
 
-import com.google.protobuf.ByteString;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -11,7 +10,6 @@ import io.ringkv.rpc.ExecuteRequest;
 import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Request;
-import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
@@ -30,9 +28,6 @@ import org.slf4j.LoggerFactory;
 final class GrpcLeaderRevisionClient implements LeaderRevisionClient {
     private static final Logger LOG = LoggerFactory.getLogger(GrpcLeaderRevisionClient.class);
     private static final int TIMEOUT_MILLIS = 1_000;
-    private static final ByteString ANY = ByteString.copyFromUtf8("a");
-    private static final ScanOp NOTHING =
-            ScanOp.newBuilder().setStart(ANY).setEnd(ANY).setLimit(1).build();
 
     private final ShardMapPublisher maps;
     private final ChannelCache channels;
@@ -54,7 +49,7 @@ final class GrpcLeaderRevisionClient implements LeaderRevisionClient {
                 .setShard(replica.shard().value())
                 .setIncarnation(replica.incarnation())
                 .setType(OperationType.OPERATION_TYPE_SCAN)
-                .setBody(NOTHING.toByteString())
+                .setBody(EMPTY_SCAN.toByteString())
                 .setBudgetMillis(TIMEOUT_MILLIS)
                 .build();
         try {

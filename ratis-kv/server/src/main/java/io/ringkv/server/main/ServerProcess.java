@@ -2,7 +2,6 @@ package io.ringkv.server.main;
 
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
@@ -16,6 +15,9 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
+import io.ringkv.gateway.console.MetricsRoute;
+import io.ringkv.metrics.ProcessMetrics;
+import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.DirectoryWatch;
@@ -115,7 +117,9 @@ public final class ServerProcess implements AutoCloseable {
     private final NanoClock clock = NanoClock.system();
     private final InstantSource wallClock = InstantSource.system();
     private final long startedNanos = clock.nanos();
-    private final MeterRegistry meters = new SimpleMeterRegistry();
+    private final ProcessMetrics metrics = new ProcessMetrics();
+    private final MeterRegistry meters = metrics.registry();
+    private final FrontendMetrics requests = new FrontendMetrics(meters);
     private final CloseStack closing;
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
     private final ShardMapPublisher maps = new ShardMapPublisher();
@@ -330,7 +334,7 @@ public final class ServerProcess implements AutoCloseable {
                 id(),
                 "ringkv " + BuildVersion.withCommit(),
                 config.frontend(),
-                new FrontendMetrics(meters),
+                requests,
                 clock,
                 disk));
         Threads.repeat(timer, disk::sample, DISK_CHECK_MILLIS);
@@ -371,6 +375,8 @@ public final class ServerProcess implements AutoCloseable {
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
         ServerHealth.addChecks(health, id(), maps, host, disk);
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
+        closing.add(metrics).addSource(this::sample);
+        MetricsRoute.add(opened.routes(), metrics);
         opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
         closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
         return opened;
@@ -402,6 +408,19 @@ public final class ServerProcess implements AutoCloseable {
                 .setVersion(BuildVersion.withCommit())
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
                 .build();
+    }
+
+    private void sample(Samples samples) {
+        samples.process(
+                "server",
+                label(),
+                disk.freeBytes(),
+                disk.totalBytes(),
+                host.losses().size());
+        requests.sample(samples);
+        host.node().metrics().sample(samples);
+        ServerMetrics.sample(
+                samples, host.reports(), new ProcessHeap(config.memory(), host, writeBuffers).use(), disk.isReadOnly());
     }
 
     private void fail(RingKvException reason) {
@@ -441,6 +460,11 @@ public final class ServerProcess implements AutoCloseable {
     /** Its HTTP, JSON lines and Redis ports. */
     public Gateway gateway() {
         return gateway;
+    }
+
+    /** Its metrics. */
+    public ProcessMetrics metrics() {
+        return metrics;
     }
 
     /** Its replicas. */

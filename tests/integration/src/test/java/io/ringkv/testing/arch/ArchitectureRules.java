@@ -85,6 +85,11 @@ final class ArchitectureRules {
                 List.of("cli.transfer.."),
                 "tables are read in one place");
         fence(
+                "prometheus-only-in-metrics",
+                List.of("io.prometheus..", "io.micrometer.prometheusmetrics.."),
+                List.of("metrics.."),
+                "the exposition format is chosen in one place");
+        fence(
                 "yaml-only-in-configuration",
                 List.of("org.snakeyaml.."),
                 List.of("process.config.."),

@@ -30,6 +30,7 @@ final class ArchitectureTest {
             Map.entry("ratis-only-in-adapters", List.of("server.frontend.UsesRatis")),
             Map.entry("mapdb-only-in-its-store", List.of("server.storage.UsesMapDb")),
             Map.entry("csv-only-in-transfer", List.of("client.UsesCsv")),
+            Map.entry("prometheus-only-in-metrics", List.of("client.UsesPrometheus")),
             Map.entry("yaml-only-in-configuration", List.of("client.UsesYaml")),
             Map.entry("pure-packages-have-no-clock-or-randomness", inEachPurePackage("Acts.monotonicTime")),
             Map.entry(

@@ -29,6 +29,7 @@ final class OperatingGuideTest {
             "docs/sizing.md",
             "docs/import-export.md",
             "docs/operating.md",
+            "docs/monitoring.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",
             "docs/recovery.md",

@@ -1,0 +1,5 @@
+/** The metrics of a server or manager, and their Prometheus text format. See docs/monitoring.md. */
+@NullMarked
+package io.ringkv.metrics;
+
+import org.jspecify.annotations.NullMarked;

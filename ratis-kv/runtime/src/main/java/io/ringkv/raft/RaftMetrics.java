@@ -1,0 +1,87 @@
+package io.ringkv.raft;
+
+import io.ringkv.metrics.LatencyHistogram;
+import io.ringkv.metrics.Samples;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.ratis.metrics.MetricRegistryInfo;
+import org.apache.ratis.metrics.RatisMetricRegistry;
+import org.apache.ratis.metrics.impl.RatisMetricRegistryImpl;
+import org.apache.ratis.protocol.RaftGroupMemberId;
+import org.apache.ratis.server.metrics.LeaderElectionMetrics;
+import org.apache.ratis.server.metrics.RaftLogMetricsBase;
+import org.apache.ratis.server.metrics.SegmentedRaftLogMetrics;
+import org.apache.ratis.thirdparty.com.codahale.metrics.MetricRegistry;
+import org.apache.ratis.thirdparty.com.codahale.metrics.Reservoir;
+import org.apache.ratis.thirdparty.com.codahale.metrics.Snapshot;
+import org.apache.ratis.thirdparty.com.codahale.metrics.Timer;
+import org.apache.ratis.thirdparty.com.codahale.metrics.UniformSnapshot;
+
+/**
+ * The fsyncs and elections of all groups of a {@link RaftNode} together.
+ *
+ * <p>Ratis times both, but for each group separately, and keeps samples that cannot be added up. It uses a timer that
+ * is already registered under the same name (Ratis: {@code RatisMetricRegistryImpl#timer}), so this class registers
+ * timers that record into shared histograms. Thread-safe.
+ */
+public final class RaftMetrics {
+    private final LatencyHistogram fsyncs = new LatencyHistogram();
+    private final LatencyHistogram elections = new LatencyHistogram();
+    private final LongAdder leaderChanges = new LongAdder();
+
+    RaftMetrics() {}
+
+    /** Call before Ratis creates the division. Ratis removes the timers when the division closes. */
+    void watch(RaftGroupMemberId member) {
+        redirect(RaftLogMetricsBase.createRegistry(member), SegmentedRaftLogMetrics.RAFT_LOG_SYNC_TIME, fsyncs);
+        redirect(
+                LeaderElectionMetrics.createRegistry(member),
+                LeaderElectionMetrics.LEADER_ELECTION_TIME_TAKEN,
+                elections);
+    }
+
+    private static void redirect(RatisMetricRegistry registry, String timer, LatencyHistogram histogram) {
+        // An application that embeds a cluster may bring another implementation of Ratis' metrics.
+        if (registry instanceof RatisMetricRegistryImpl standard) {
+            MetricRegistryInfo info = registry.getMetricRegistryInfo();
+            String name = MetricRegistry.name(
+                    info.getApplicationName(), info.getMetricsComponentName(), info.getPrefix(), timer);
+            MetricRegistry timers = standard.getDropWizardMetricRegistry();
+            timers.remove(name);
+            timers.timer(name, () -> new Timer(new HistogramReservoir(histogram)));
+        }
+    }
+
+    void becameLeader() {
+        leaderChanges.increment();
+    }
+
+    public void sample(Samples samples) {
+        samples.histogram(
+                "ringkv_raft_fsync_duration_seconds", "Time to write and fsync a batch of log entries", fsyncs);
+        samples.histogram(
+                "ringkv_raft_election_duration_seconds",
+                "Time that replicas of this process were candidates, whether or not they won",
+                elections);
+        samples.counter(
+                "ringkv_raft_leader_changes_total",
+                "Times that a replica of this process became leader, by election or transfer",
+                leaderChanges.sum());
+    }
+
+    private record HistogramReservoir(LatencyHistogram histogram) implements Reservoir {
+        @Override
+        public void update(long nanos) {
+            histogram.record(nanos);
+        }
+
+        @Override
+        public int size() {
+            return 0;
+        }
+
+        @Override
+        public Snapshot getSnapshot() {
+            return new UniformSnapshot(new long[0]);
+        }
+    }
+}

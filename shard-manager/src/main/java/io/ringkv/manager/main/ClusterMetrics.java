@@ -1,0 +1,94 @@
+package io.ringkv.manager.main;
+
+import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.operation.OperationKind;
+import io.ringkv.metrics.Samples;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.ShardStatus;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+
+/**
+ * Derives the gauges of the whole cluster from its status. Only the leading manager exports them, because the others
+ * receive no heartbeats.
+ */
+final class ClusterMetrics {
+    private static final long STATUS_TIMEOUT_SECONDS = 3;
+
+    private ClusterMetrics() {}
+
+    /** Waits for the status. If the control thread is too busy, the scrape goes on without these gauges. */
+    static void sample(Samples samples, CompletionStage<ClusterStatus> pending) {
+        ClusterStatus status = pending.toCompletableFuture()
+                .orTimeout(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .exceptionally(failure -> ClusterStatus.getDefaultInstance())
+                .join();
+        if (status.getComplete()) {
+            sampleMembers(samples, status);
+            sampleShards(samples, status);
+            sampleOperations(samples, status);
+        }
+    }
+
+    private static void sampleMembers(Samples samples, ClusterStatus status) {
+        for (ServerState state : ServerState.values()) {
+            long count = count(
+                    status.getServersList(),
+                    server -> ShardMapMessages.fromMessage(server.getServer().getState()) == state);
+            samples.gauge("ringkv_cluster_servers", "Servers by their observed state", count, "state", state.name());
+        }
+        samples.gauge(
+                "ringkv_cluster_managers_unreachable",
+                "Members of the manager group that do not respond to its leader",
+                count(status.getManagersList(), manager -> !manager.getStandby() && !manager.getReachable()));
+    }
+
+    private static void sampleShards(Samples samples, ClusterStatus status) {
+        List<ShardStatus> shards = status.getShardsList();
+        samples.gauge(
+                "ringkv_cluster_shards_without_leader",
+                "Shards without a leader",
+                count(shards, shard -> shard.getLeader() == 0));
+        samples.gauge(
+                "ringkv_cluster_shards_under_replicated",
+                "Shards with fewer healthy replicas than the replication factor",
+                count(shards, shard -> shard.getHealthyReplicas() < status.getReplicationFactor()));
+        samples.gauge(
+                "ringkv_cluster_shards_diverged",
+                "Shards whose replicas differ without a majority in agreement",
+                status.getDisagreementsCount());
+        samples.gauge(
+                "ringkv_cluster_keys",
+                "Keys in the shards that have a leader",
+                shards.stream().mapToLong(ShardStatus::getKeys).sum());
+        samples.gauge(
+                "ringkv_cluster_data_bytes",
+                "Size of the data in the shards that have a leader, without replication",
+                shards.stream().mapToLong(ShardStatus::getDataBytes).sum());
+    }
+
+    private static void sampleOperations(Samples samples, ClusterStatus status) {
+        for (OperationKind kind : OperationKind.values()) {
+            long count = count(
+                    status.getOperationsList(), operation -> operation.getKind().equals(kind.name()));
+            samples.gauge("ringkv_cluster_operations", "Running operations", count, "kind", kind.name());
+        }
+        samples.gauge(
+                "ringkv_cluster_operations_paused",
+                "1 while operations are paused",
+                status.getOperationsPaused() ? 1 : 0);
+        samples.gauge(
+                "ringkv_cluster_move_remaining_bytes",
+                "Snapshot bytes that running operations still have to copy",
+                status.getOperationsList().stream()
+                        .mapToLong(operation -> Math.max(0, operation.getTotalBytes() - operation.getSentBytes()))
+                        .sum());
+    }
+
+    private static <T> long count(List<T> all, Predicate<T> test) {
+        return all.stream().filter(test).count();
+    }
+}

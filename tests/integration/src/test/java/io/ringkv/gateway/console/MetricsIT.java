@@ -1,0 +1,96 @@
+package io.ringkv.gateway.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.SourceTree;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.LongTimeouts;
+import io.ringkv.testing.junit.RingKvTest;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+@RingKvTest(servers = 3, managers = 1, shards = 2)
+final class MetricsIT {
+    private static final Bytes KEY = Bytes.utf8("secret-key");
+
+    @Test
+    void countsRequestsFsyncsAndElectionsWithoutNamingAKey(EmbeddedCluster cluster) {
+        cluster.client()
+                .put(KEY, Bytes.utf8("secret-value"), LongTimeouts.WRITE)
+                .join();
+
+        HttpResponse<String> response = Http.get(Http.addressOf(cluster, "s1"), "/metrics");
+        String servers = scrape(cluster, cluster.runningServers().stream());
+
+        assertThat(response.headers().firstValue("Content-Type")).hasValue("text/plain; version=0.0.4; charset=utf-8");
+        assertThat(response.body()).contains("ringkv_build_info{name=\"s1\",role=\"server\"");
+        assertThat(servers).doesNotContain("secret", "shard=", "ringkv_cluster_");
+        assertThat(sum(servers, "ringkv_request_duration_seconds_count{op=\"put\",outcome=\"ok\"}"))
+                .isPositive();
+        assertThat(sum(servers, "ringkv_raft_fsync_duration_seconds_sum")).isPositive();
+        assertThat(sum(servers, "ringkv_raft_leader_changes_total")).isPositive();
+        awaitPositive(cluster, "m1", "ringkv_raft_election_duration_seconds_count");
+        awaitPositive(cluster, "m1", "ringkv_raft_fsync_duration_seconds_count");
+    }
+
+    @Test
+    void theLeadingManagerReportsADeadServer(EmbeddedCluster cluster) {
+        cluster.kill("s3");
+
+        awaitPositive(cluster, "m1", "ringkv_cluster_shards_under_replicated");
+        EmbeddedCluster.await(
+                Http.TIMEOUT,
+                () -> sum(scrape(cluster, Stream.of("m1")), "ringkv_cluster_servers{state=\"ACTIVE\"}") == 2,
+                () -> "two active servers");
+        assertThat(scrape(cluster, Stream.of("s1", "s2")))
+                .as("the followers' questions to their leaders")
+                .doesNotContain("op=\"scan");
+    }
+
+    @Test
+    void everyMetricInTheManualExists(EmbeddedCluster cluster) throws IOException {
+        cluster.client().get(KEY, LongTimeouts.READ).join();
+        List<String> documented = Pattern.compile("(?<=`)ringkv_\\w*[a-z](?=`)")
+                .matcher(Files.readString(SourceTree.path("docs/monitoring.md")))
+                .results()
+                .map(MatchResult::group)
+                .toList();
+        List<String> missing = new ArrayList<>(documented);
+
+        assertThat(documented).hasSizeGreaterThan(25);
+        EmbeddedCluster.await(
+                Http.TIMEOUT,
+                () -> {
+                    String all = scrape(cluster, Stream.of("m1", "s1", "s2", "s3"));
+                    missing.removeIf(name -> all.contains("\n" + name));
+                    return missing.isEmpty();
+                },
+                missing::toString);
+    }
+
+    private static void awaitPositive(EmbeddedCluster cluster, String process, String series) {
+        EmbeddedCluster.await(Http.TIMEOUT, () -> sum(scrape(cluster, Stream.of(process)), series) > 0, () -> series);
+    }
+
+    private static String scrape(EmbeddedCluster cluster, Stream<String> processes) {
+        return processes
+                .map(name -> Http.get(Http.addressOf(cluster, name), "/metrics").body())
+                .collect(Collectors.joining());
+    }
+
+    private static double sum(String scrape, String series) {
+        return scrape.lines()
+                .filter(line -> line.startsWith(series + " "))
+                .mapToDouble(line -> Double.parseDouble(line.substring(series.length())))
+                .sum();
+    }
+}
