@@ -1,0 +1,139 @@
+# Prometheus alert rules. Each cluster is one job, whose name begins with "ringkv". See docs/monitoring.md.
+groups:
+  - name: ringkv
+    rules:
+      - alert: RingKvProcessDown
+        expr: up{job=~"ringkv.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Prometheus cannot scrape {{ $labels.instance }}."
+          description: "Run `ringkv status`, and start the process if it has stopped."
+
+      - alert: RingKvNoManagerLeader
+        expr: count by (job) (ringkv_build_info) unless on (job) ringkv_manager_is_leader == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No manager leads {{ $labels.job }}. Reads and writes continue, but nothing is repaired."
+          description: "Start a majority of the managers."
+
+      - alert: RingKvServerUnresponsive
+        expr: sum by (job) (ringkv_cluster_servers{state=~"SUSPECT|DOWN"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} servers of {{ $labels.job }} send no heartbeats."
+          description: "Run `ringkv server suspicion`."
+
+      - alert: RingKvShardWithoutLeader
+        expr: max by (job) (ringkv_cluster_shards_without_leader) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} shards of {{ $labels.job }} have no leader, so their keys are unavailable."
+          description: "Run `ringkv doctor`."
+
+      - alert: RingKvShardUnderReplicated
+        expr: max by (job) (ringkv_cluster_shards_under_replicated) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} shards of {{ $labels.job }} have too few healthy replicas."
+          description: "Run `ringkv doctor`."
+
+      - alert: RingKvReplicasDiverged
+        expr: max by (job) (ringkv_cluster_shards_diverged) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The replicas of {{ $value }} shards of {{ $labels.job }} differ, and no majority agrees."
+          description: "Run `ringkv doctor`."
+
+      - alert: RingKvWritesLost
+        expr: ringkv_data_losses > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has found that committed writes were lost."
+          description: "Run `ringkv doctor`, and see docs/restoring.md."
+
+      - alert: RingKvRequestsFailing
+        expr: |
+          sum by (job) (rate(ringkv_request_duration_seconds_count{outcome=~"overloaded|read_only|unavailable|outcome_unknown|internal"}[5m]))
+            / sum by (job) (rate(ringkv_request_duration_seconds_count[5m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The servers of {{ $labels.job }} fail {{ $value | humanizePercentage }} of the requests."
+          description: "The label `outcome` names the cause; see docs/errors.md."
+
+      - alert: RingKvSlowFsync
+        expr: histogram_quantile(0.99, rate(ringkv_raft_fsync_duration_seconds_bucket[5m])) > 0.25
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "One in 100 fsyncs of {{ $labels.instance }} takes {{ $value | humanizeDuration }} or longer."
+          description: "Check its disk with `ringkv doctor --machine DIR`."
+
+      - alert: RingKvFrequentLeaderChanges
+        expr: |
+          sum by (job) (increase(ringkv_raft_leader_changes_total[15m]))
+            > 3 * (max by (job) (ringkv_shards) + 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The leaders of {{ $labels.job }} changed more than three times per shard in 15 minutes."
+          description: "Look for slow disks, long GC pauses and packet loss."
+
+      - alert: RingKvReplicaLagging
+        expr: ringkv_raft_follower_lag_entries > 10000 or ringkv_raft_apply_lag_entries > 10000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "A replica on {{ $labels.instance }}, or one that follows it, is {{ $value }} entries behind."
+          description: "Run `ringkv doctor`."
+
+      - alert: RingKvOperationsStuck
+        expr: |
+          sum by (job) (ringkv_cluster_operations) > 0
+            and max by (job) (changes(ringkv_operations_started_total[30m])) == 0
+            and max by (job) (increase(ringkv_snapshot_sent_bytes_total[30m])) == 0
+            and max by (job) (ringkv_cluster_operations_paused) == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} operations of {{ $labels.job }} have made no progress for 30 minutes."
+          description: "Run `ringkv op list`."
+
+      - alert: RingKvDiskFilling
+        expr: |
+          ringkv_disk_free_bytes / ringkv_disk_size_bytes < 0.15
+            or (ringkv_disk_free_bytes / ringkv_disk_size_bytes < 0.4 and predict_linear(ringkv_disk_free_bytes[1h], 6 * 3600) < 0)
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free, and is or will soon be nearly full."
+          description: "See docs/sizing.md."
+
+      - alert: RingKvDiskFull
+        expr: ringkv_disk_read_only == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses new data because its disk is full."
+          description: "See docs/troubleshooting.md."
+
+      - alert: RingKvHeapNearlyFull
+        expr: jvm_gc_live_data_size_bytes{job=~"ringkv.*"} / (jvm_gc_max_data_size_bytes > 0) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the heap of {{ $labels.instance }} is in use after a collection."
+          description: "Raise its heap; see docs/sizing.md."
+
+      - alert: RingKvFileLimitNear
+        expr: process_files_open_files{job=~"ringkv.*"} / process_files_max_files > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open-file limit."
+          description: "Raise the limit; see docs/deploying.md."
