@@ -27,7 +27,7 @@ public record RingPicture(List<String> title, List<Server> servers, List<Arc> ar
      *
      * @param label its name
      * @param note its state, and zone if it has one
-     * @param well whether it is ACTIVE
+     * @param well whether it is in service: ACTIVE or DRAINING
      * @param replicas how many shards have a replica on it
      * @param leaders how many it leads
      * @param bytes data it holds

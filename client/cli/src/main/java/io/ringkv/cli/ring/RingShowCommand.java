@@ -4,8 +4,6 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.InspectCommand;
-import io.ringkv.common.shardmap.ServerState;
-import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.ShardStatus;
@@ -93,7 +91,7 @@ public final class RingShowCommand extends InspectCommand {
         return new RingPicture.Server(
                 server.getServer().getLabel(),
                 zone.isEmpty() ? state : state + ", zone " + zone,
-                ShardMapMessages.fromMessage(server.getServer().getState()) == ServerState.ACTIVE,
+                view.isInService(server.getServer().getServerId()),
                 view.placedReplicas(server),
                 view.leaders(server),
                 server.getDataBytes());

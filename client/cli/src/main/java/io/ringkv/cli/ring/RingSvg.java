@@ -34,18 +34,41 @@ public final class RingSvg {
     private static final int ROOMY_MOST = 16;
 
     private static final int COLUMN_MOST = 36;
-    private static final int COLUMN_WIDTH = 230;
+    private static final int COLUMN_GAP = 24;
+    private static final int NOTE_GAP = 10;
     private static final double LABEL_ARC_LEAST = 16;
 
     private final RingPicture picture;
     private final StringBuilder svg = new StringBuilder();
     private final double pitch;
+    private final boolean isRoomy;
+    private final int columnWidth;
 
     private RingSvg(RingPicture picture) {
         this.picture = picture;
         this.pitch = Math.min(
                 PITCH_MOST,
                 (RINGS_OUTER - RINGS_INNER) / Math.max(1, picture.servers().size()));
+        this.isRoomy = picture.servers().size() <= ROOMY_MOST;
+        this.columnWidth =
+                picture.servers().stream().mapToInt(this::legendWidth).max().orElse(0) + COLUMN_GAP;
+    }
+
+    private int legendWidth(RingPicture.Server server) {
+        return (isRoomy ? 28 : 20) + width(server.label(), isRoomy ? 16 : 13) + NOTE_GAP + width(note(server), 12);
+    }
+
+    /** An upper bound for bold text in the widest of the fonts, because the viewer chooses the font. */
+    private static int width(String text, int fontSize) {
+        double ems = text.codePoints()
+                .mapToDouble(c ->
+                        c > 0x7e || "MWmw@%&#+<=>^~".indexOf(c) >= 0 ? 1.3 : Character.isUpperCase(c) ? 0.86 : 0.72)
+                .sum();
+        return (int) Math.ceil(ems * fontSize);
+    }
+
+    private String note(RingPicture.Server server) {
+        return isRoomy ? server.note() : server.note() + " " + server.leaders() + "/" + server.replicas();
     }
 
     /** The picture as the text of a file. */
@@ -55,7 +78,7 @@ public final class RingSvg {
 
     private String text() {
         int columns = Math.max(1, (picture.servers().size() + COLUMN_MOST - 1) / COLUMN_MOST);
-        int width = LEGEND_X - LEFT + KEY_WIDTH + (columns - 1) * COLUMN_WIDTH;
+        int width = LEGEND_X - LEFT + Math.max(KEY_WIDTH, columns * columnWidth);
         add(
                 "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"%d 0 %d %d\" font-family=\"%s\">\n",
                 LEFT, width, HEIGHT, FONTS);
@@ -236,11 +259,10 @@ public final class RingSvg {
         add(
                 "<text class=\"faint\" font-size=\"12\" x=\"%d\" y=\"%d\">servers, outermost ring first</text>\n",
                 LEGEND_X, LEGEND_TOP - 26);
-        boolean isRoomy = picture.servers().size() <= ROOMY_MOST;
         for (int i = 0; i < picture.servers().size(); i++) {
-            int x = LEGEND_X + i / COLUMN_MOST * COLUMN_WIDTH;
+            int x = LEGEND_X + i / COLUMN_MOST * columnWidth;
             int y = LEGEND_TOP + i % COLUMN_MOST * (isRoomy ? ROOMY_ROW : TIGHT_ROW);
-            legend(i, x, y, isRoomy);
+            legend(i, x, y);
         }
         int rows = Math.min(COLUMN_MOST, picture.servers().size());
         int y = LEGEND_TOP + rows * (isRoomy ? ROOMY_ROW : TIGHT_ROW) + 14;
@@ -250,20 +272,20 @@ public final class RingSvg {
         }
     }
 
-    private void legend(int place, int x, int y, boolean isRoomy) {
+    private void legend(int place, int x, int y) {
         RingPicture.Server server = picture.servers().get(place);
         add(
                 "<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"4\" fill=\"%s\"/>\n",
                 x, y - (isRoomy ? 14 : 11), isRoomy ? 18 : 13, isRoomy ? 18 : 13, ServerColors.web(place));
+        // One text element, so that the note follows a label of any length.
         add(
-                "<text class=\"ink\" font-size=\"%d\" font-weight=\"600\" x=\"%d\" y=\"%d\">%s</text>\n",
-                isRoomy ? 16 : 13, x + (isRoomy ? 28 : 20), y, escape(server.label()));
+                "<text x=\"%d\" y=\"%d\"><tspan class=\"ink\" font-size=\"%d\" font-weight=\"600\">%s</tspan>",
+                x + (isRoomy ? 28 : 20), y, isRoomy ? 16 : 13, escape(server.label()));
         add(
-                "<text %s font-size=\"12\" x=\"%d\" y=\"%d\">%s</text>\n",
+                "<tspan %s font-size=\"12\" dx=\"%d\">%s</tspan></text>\n",
                 server.well() ? "class=\"faint\"" : "class=\"ill\" font-weight=\"600\"",
-                x + (isRoomy ? 90 : 62),
-                y,
-                escape(server.note()) + (isRoomy ? "" : "  " + server.leaders() + "/" + server.replicas()));
+                NOTE_GAP,
+                escape(note(server)));
         if (isRoomy) {
             add(
                     "<text class=\"faint\" font-size=\"12\" x=\"%d\" y=\"%d\">leads %d of %d replicas, %s</text>\n",
@@ -283,8 +305,12 @@ public final class RingSvg {
         return CENTER - Math.cos(turn * 2 * Math.PI) * radius;
     }
 
+    /** XML cannot represent control characters, which a zone may contain. */
     private static String escape(String text) {
-        return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+        return text.replaceAll("\\p{Cc}", "?")
+                .replace("&", "&amp;")
+                .replace("<", "&lt;")
+                .replace(">", "&gt;");
     }
 
     private void add(String format, Object... values) {

@@ -3,16 +3,24 @@ package io.ringkv.cli.ring;
 import java.util.List;
 import java.util.Locale;
 
-/** Assigns a distinct colour to each server. The first ten are chosen to be easy to tell apart. */
+/**
+ * Assigns a distinct colour to each server. The first ten are chosen to be easy to tell apart. No colour is close to
+ * red, which marks faults.
+ */
 final class ServerColors {
 
     static final String NO_LEADER = "#c9ced6";
 
     private static final List<String> FIRST = List.of(
-            "#4e79a7", "#f28e2b", "#59a14f", "#e15759", "#76b7b2", "#b07aa1", "#edc948", "#9c755f", "#ff9da7",
-            "#86bcb6");
+            "#3d7de0", "#17a08c", "#c9960c", "#9268e0", "#5ea233", "#1f9fcf", "#6b7c99", "#4f55c9", "#8a8a2e",
+            "#b060d0");
 
-    private static final double GOLDEN_ANGLE = 137.508;
+    private static final double GOLDEN_RATIO = 0.618034;
+
+    /** Further colours have hues from yellow through green and blue to violet. */
+    private static final int FIRST_HUE = 50;
+
+    private static final int HUES = 235;
 
     private ServerColors() {}
 
@@ -24,13 +32,13 @@ final class ServerColors {
         if (server < FIRST.size()) {
             return FIRST.get(server);
         }
-        double hue = (server * GOLDEN_ANGLE) % 360;
-        return String.format(Locale.ROOT, "hsl(%.0f,%d%%,%d%%)", hue, 45 + server % 3 * 10, 48 + server % 2 * 12);
+        double hue = FIRST_HUE + (server * GOLDEN_RATIO % 1) * HUES;
+        return String.format(Locale.ROOT, "hsl(%.0f,%d%%,%d%%)", hue, 45 + server % 3 * 10, 40 + server % 2 * 12);
     }
 
     /** Number in the palette of 256 colours that terminals have. */
     static int terminal(int server) {
-        int[] numbers = {67, 208, 71, 167, 109, 133, 221, 137, 211, 79, 105, 142, 173, 38, 175, 107};
+        int[] numbers = {67, 37, 178, 141, 71, 45, 103, 63, 142, 135, 79, 221, 109, 33, 107, 153};
         return numbers[server % numbers.length];
     }
 }

@@ -4,12 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.ring.Ring;
 import io.ringkv.common.ring.TokenRange;
+import java.awt.Color;
 import java.io.StringReader;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.w3c.dom.Document;
+import org.w3c.dom.Element;
 import org.xml.sax.InputSource;
 
 final class RingPictureTest {
@@ -72,6 +75,38 @@ final class RingPictureTest {
 
         assertThat(parse(RingSvg.draw(picture)).getDocumentElement().getTextContent())
                 .contains("<&>", "a < b");
+    }
+
+    @Test
+    void theImageGrowsWithLongLabelsAndZones() throws Exception {
+        for (int count : new int[] {3, 40}) {
+            RingPicture.Server wide =
+                    new RingPicture.Server("W".repeat(63), "ACTIVE, zone " + "W".repeat(40) + "\u0007", true, 3, 1, 0);
+            Document document = parse(RingSvg.draw(
+                    new RingPicture(List.of(), Collections.nCopies(count, wide), List.of(), List.of(), true)));
+
+            String[] box = document.getDocumentElement().getAttribute("viewBox").split(" ", -1);
+            Element last = (Element)
+                    document.getElementsByTagName("tspan").item(2 * count - 1).getParentNode();
+            int room = Integer.parseInt(box[0]) + Integer.parseInt(box[2]) - Integer.parseInt(last.getAttribute("x"));
+            // A bold W of DejaVu Sans is 1.11 em wide.
+            assertThat((double) room).isGreaterThan(1.11 * (63 * (count == 3 ? 16 : 13) + 40 * 12));
+        }
+    }
+
+    @Test
+    void noServerIsRed() {
+        for (int server = 0; server < 300; server++) {
+            String color = ServerColors.web(server);
+            float hue = color.startsWith("#")
+                    ? hue(Integer.parseInt(color.substring(1), 16))
+                    : Float.parseFloat(color.substring("hsl(".length(), color.indexOf(',')));
+            assertThat(hue).as(color).isBetween(40f, 290f);
+        }
+    }
+
+    private static float hue(int rgb) {
+        return 360 * Color.RGBtoHSB(rgb >> 16, (rgb >> 8) & 0xff, rgb & 0xff, null)[0];
     }
 
     @Test
