@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  */
 public final class LatencyHistogram {
 
-    /** The inclusive upper bounds of all buckets but the last, which has none. */
+    /** The inclusive upper bounds of all buckets but the last. They are part of the protocol: see {@code Traffic}. */
     private static final long[] BOUNDS_NANOS = LongStream.of(
                     100,
                     250,

@@ -55,6 +55,11 @@ public final class RaftMetrics {
         leaderChanges.increment();
     }
 
+    /** The durations of the log's fsyncs. */
+    public LatencyHistogram fsyncs() {
+        return fsyncs;
+    }
+
     public void sample(Samples samples) {
         samples.histogram(
                 "ringkv_raft_fsync_duration_seconds", "Time to write and fsync a batch of log entries", fsyncs);

@@ -11,6 +11,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
 import io.ringkv.gateway.console.MetricsRoute;
+import io.ringkv.gateway.console.WebConsole;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
@@ -378,6 +379,7 @@ public final class ManagerProcess implements AutoCloseable {
         ManagerMetrics.bind(metrics.registry(), raft);
         closing.add(metrics).addSource(this::sample);
         MetricsRoute.add(opened.routes(), metrics);
+        WebConsole.add(opened.routes(), opened::client, channels, () -> self().label());
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();

@@ -6,6 +6,7 @@ import io.ringkv.rpc.Vitals;
 import io.ringkv.server.disk.DiskSpace;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,7 @@ public final class ServerVitals {
     private final Heap heap;
     private final NanoClock clock;
     private final InstantSource wallClock;
+    private final Supplier<Vitals.Builder> activity;
     private final DiskTrend trend = new DiskTrend();
     private long askedNanos;
     private @Nullable Long clockAheadMillis;
@@ -43,8 +45,11 @@ public final class ServerVitals {
      * @param space of the data directory's disk
      * @param clock measures how long answers take
      * @param wallClock time of day, compared with that of the manager
+     * @param activity starts a report with the server's traffic and HTTP address
      */
-    public ServerVitals(DiskSpace space, Heap heap, NanoClock clock, InstantSource wallClock) {
+    public ServerVitals(
+            DiskSpace space, Heap heap, NanoClock clock, InstantSource wallClock, Supplier<Vitals.Builder> activity) {
+        this.activity = activity;
         this.space = space;
         this.heap = heap;
         this.clock = clock;
@@ -59,7 +64,7 @@ public final class ServerVitals {
     Vitals report() {
         askedNanos = clock.nanos();
         trend.sample(TimeUnit.NANOSECONDS.toMillis(askedNanos), space.freeBytes());
-        Vitals.Builder vitals = Vitals.newBuilder()
+        Vitals.Builder vitals = activity.get()
                 .setHeapMaxBytes(heap.maxBytes())
                 .setHeapLiveBytes(heap.liveBytes())
                 .setMemory(heap.use());

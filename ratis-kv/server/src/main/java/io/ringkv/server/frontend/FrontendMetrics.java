@@ -7,6 +7,8 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Traffic;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,6 +19,25 @@ import org.jspecify.annotations.Nullable;
 public final class FrontendMetrics {
     private static final List<OperationType> TYPES = List.of(OperationType.values());
     private static final List<ErrorFamily> OUTCOMES = List.of(ErrorFamily.values());
+
+    private static final List<OperationType> READS = List.of(
+            OperationType.OPERATION_TYPE_GET,
+            OperationType.OPERATION_TYPE_MULTI_GET,
+            OperationType.OPERATION_TYPE_SCAN);
+    private static final List<OperationType> WRITES = List.of(
+            OperationType.OPERATION_TYPE_PUT,
+            OperationType.OPERATION_TYPE_DELETE,
+            OperationType.OPERATION_TYPE_COMPARE_AND_SET,
+            OperationType.OPERATION_TYPE_INCREMENT,
+            OperationType.OPERATION_TYPE_BATCH);
+    private static final List<ErrorFamily> EXECUTED =
+            List.of(ErrorFamily.OK, ErrorFamily.NOT_FOUND, ErrorFamily.CONDITION_FAILED);
+    private static final List<ErrorFamily> FAILED = List.of(
+            ErrorFamily.OVERLOADED,
+            ErrorFamily.READ_ONLY,
+            ErrorFamily.UNAVAILABLE,
+            ErrorFamily.OUTCOME_UNKNOWN,
+            ErrorFamily.INTERNAL);
 
     private final MeterRegistry registry;
 
@@ -96,6 +117,29 @@ public final class FrontendMetrics {
                 }
             }
         }
+    }
+
+    /** The counts of requests for a heartbeat. */
+    public Traffic.Builder traffic() {
+        Traffic.Builder traffic = Traffic.newBuilder()
+                .setFailed(Arrays.stream(counts(TYPES, FAILED)).sum());
+        Arrays.stream(counts(READS, EXECUTED)).forEach(traffic::addReads);
+        Arrays.stream(counts(WRITES, EXECUTED)).forEach(traffic::addWrites);
+        return traffic;
+    }
+
+    private long[] counts(List<OperationType> types, List<ErrorFamily> outcomes) {
+        long[] total = new long[LatencyHistogram.BUCKETS];
+        for (OperationType type : types) {
+            for (ErrorFamily outcome : outcomes) {
+                LatencyHistogram durations = requests.get(indexOf(type, outcome));
+                if (durations != null) {
+                    long[] counts = durations.counts();
+                    Arrays.setAll(total, i -> total[i] + counts[i]);
+                }
+            }
+        }
+        return total;
     }
 
     void malformedFrame() {

@@ -16,6 +16,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.Health;
 import io.ringkv.gateway.console.MetricsRoute;
+import io.ringkv.gateway.console.WebConsole;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
@@ -30,6 +31,8 @@ import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.Traffic;
+import io.ringkv.rpc.Vitals;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
@@ -78,6 +81,7 @@ import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
@@ -190,7 +194,7 @@ public final class ServerProcess implements AutoCloseable {
         closing.add(this::stopServing);
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
-        this.gateway = openGateway(loops);
+        this.gateway = openGateway(loops, channels);
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
         clientListener.serve(
@@ -354,7 +358,8 @@ public final class ServerProcess implements AutoCloseable {
                 config.agent(),
                 new AgentIdentity(record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL),
                 parts.instructed(host, maps::current),
-                new ServerVitals(disk, new ProcessHeap(config.memory(), host, writeBuffers), clock, wallClock),
+                new ServerVitals(
+                        disk, new ProcessHeap(config.memory(), host, writeBuffers), clock, wallClock, this::activity),
                 maps,
                 shardMapFile(),
                 contacts::reports,
@@ -363,7 +368,7 @@ public final class ServerProcess implements AutoCloseable {
                 new Membership()));
     }
 
-    private Gateway openGateway(EventLoops loops) throws IOException {
+    private Gateway openGateway(EventLoops loops, ChannelCache channels) throws IOException {
         Gateway.Owner owner = new Gateway.Owner(
                 config.listenHost(),
                 HostPort.parse(addresses.client()),
@@ -377,6 +382,7 @@ public final class ServerProcess implements AutoCloseable {
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
         closing.add(metrics).addSource(this::sample);
         MetricsRoute.add(opened.routes(), metrics);
+        WebConsole.add(opened.routes(), opened::client, channels, this::label);
         opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
         closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
         return opened;
@@ -408,6 +414,14 @@ public final class ServerProcess implements AutoCloseable {
                 .setVersion(BuildVersion.withCommit())
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
                 .build();
+    }
+
+    private Vitals.Builder activity() {
+        Traffic.Builder traffic = requests.traffic().setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI);
+        Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
+        return Vitals.newBuilder()
+                .setTraffic(traffic)
+                .setHttpAddress(gateway.addresses().getOrDefault("http", ""));
     }
 
     private void sample(Samples samples) {

@@ -10,6 +10,7 @@ import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetStatusRequest;
 import io.ringkv.rpc.PeerReport;
+import io.ringkv.rpc.Vitals;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
@@ -89,7 +90,12 @@ abstract class AgentWithManagers {
                         "test",
                         1),
                 host,
-                new ServerVitals(DiskSpace.UNKNOWN, new FixedHeap(), NanoClock.system(), InstantSource.system()),
+                new ServerVitals(
+                        DiskSpace.UNKNOWN,
+                        new FixedHeap(),
+                        NanoClock.system(),
+                        InstantSource.system(),
+                        Vitals::newBuilder),
                 maps,
                 new ShardMapFile(directory.resolve("shardmap")),
                 () -> List.of(PeerReport.newBuilder()

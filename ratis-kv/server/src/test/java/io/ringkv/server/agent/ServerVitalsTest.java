@@ -2,6 +2,7 @@ package io.ringkv.server.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.rpc.Vitals;
 import io.ringkv.server.disk.DiskSpace;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
@@ -10,8 +11,12 @@ import org.junit.jupiter.api.Test;
 class ServerVitalsTest {
     private long nanos = 5;
     private long wallMillis = 1_000_000;
-    private final ServerVitals vitals =
-            new ServerVitals(DiskSpace.UNKNOWN, new FixedHeap(), () -> nanos, () -> Instant.ofEpochMilli(wallMillis));
+    private final ServerVitals vitals = new ServerVitals(
+            DiskSpace.UNKNOWN,
+            new FixedHeap(),
+            () -> nanos,
+            () -> Instant.ofEpochMilli(wallMillis),
+            Vitals::newBuilder);
 
     private void pass(long millis) {
         nanos += TimeUnit.MILLISECONDS.toNanos(millis);

@@ -6,11 +6,28 @@ import com.sun.management.ThreadMXBean;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Traffic;
 import java.lang.management.ManagementFactory;
 import org.junit.jupiter.api.Test;
 
 final class FrontendMetricsTest {
     private final FrontendMetrics metrics = new FrontendMetrics(new SimpleMeterRegistry());
+
+    @Test
+    void trafficSeparatesReadsWritesAndFailuresAndLeavesOutRedirects() {
+        metrics.answered(OperationType.OPERATION_TYPE_GET, ErrorFamily.NOT_FOUND, 1);
+        metrics.answered(OperationType.OPERATION_TYPE_SCAN, ErrorFamily.OK, 1);
+        metrics.answered(OperationType.OPERATION_TYPE_PUT, ErrorFamily.OK, 200_000);
+        metrics.answered(OperationType.OPERATION_TYPE_PUT, ErrorFamily.NOT_LEADER, 1);
+        metrics.answered(OperationType.OPERATION_TYPE_PUT, ErrorFamily.OVERLOADED, 1);
+        metrics.answered(OperationType.OPERATION_TYPE_CLOSE, ErrorFamily.OK, 1);
+
+        Traffic traffic = metrics.traffic().build();
+
+        assertThat(traffic.getReadsList()).hasSize(17).startsWith(2L, 0L);
+        assertThat(traffic.getWritesList()).startsWith(0L, 1L, 0L);
+        assertThat(traffic.getFailed()).isEqualTo(1);
+    }
 
     @Test
     void recordingARequestAllocatesNothing() {

@@ -1,0 +1,158 @@
+package io.ringkv.gateway.console;
+
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.metrics.LatencyHistogram;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.ManagerStatus;
+import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.ServerState;
+import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.ShardStatus;
+import io.ringkv.rpc.Traffic;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** The status of the cluster as the console reads it: {@code Cluster} in {@code api.js}. Pure. */
+final class ClusterDocument {
+    private final ClusterStatus status;
+    private final Map<Long, ServerStatus> servers = new LinkedHashMap<>();
+
+    ClusterDocument(ClusterStatus status) {
+        this.status = status;
+        status.getServersList().stream()
+                .filter(server -> server.getServer().getState() != ServerState.SERVER_STATE_REMOVED)
+                .forEach(server -> servers.put(server.getServer().getServerId(), server));
+    }
+
+    /** The place of a token on the ring, from 0 to below 1. */
+    static double position(Token token) {
+        return Math.scalb((double) (token.bits() >>> 11), -53);
+    }
+
+    Map<String, Object> tree(String servedBy) {
+        Map<String, Object> tree = new HashMap<>();
+        tree.put("servedBy", servedBy);
+        tree.put("id", Objects.toString(IdMessages.optionalClusterId(status.getClusterId()), ""));
+        tree.put("ringEpoch", status.getRingEpoch());
+        tree.put("replicationFactor", status.getReplicationFactor());
+        tree.put("complete", status.getComplete());
+        tree.put("paused", status.getOperationsPaused());
+        tree.put("problems", ClusterProblems.of(status));
+        tree.put("notices", status.getNoticesList());
+        tree.put(
+                "bucketSeconds",
+                Arrays.stream(LatencyHistogram.boundsSeconds())
+                        .filter(Double::isFinite)
+                        .boxed()
+                        .toList());
+        tree.put(
+                "managers",
+                status.getManagersList().stream().map(ClusterDocument::manager).toList());
+        tree.put(
+                "servers",
+                servers.values().stream().map(ClusterDocument::server).toList());
+        tree.put("shards", status.getShardsList().stream().map(this::shard).toList());
+        tree.put(
+                "operations",
+                status.getOperationsList().stream().map(this::operation).toList());
+        return tree;
+    }
+
+    private static Map<String, Object> manager(ManagerStatus manager) {
+        return Map.of(
+                "label", manager.getManager().getLabel(),
+                "address", manager.getManager().getClientAddress(),
+                "leader", manager.getLeader(),
+                "reachable", manager.getReachable(),
+                "standby", manager.getStandby());
+    }
+
+    private static Map<String, Object> server(ServerStatus server) {
+        Map<String, Object> tree = new HashMap<>();
+        tree.put("label", server.getServer().getLabel());
+        tree.put("address", server.getServer().getClientAddress());
+        tree.put("httpAddress", server.getVitals().getHttpAddress());
+        tree.put("zone", server.getServer().getZone());
+        tree.put("state", ClusterProblems.stateOf(server));
+        tree.put("inService", ClusterProblems.isInService(server));
+        tree.put("maintenance", server.hasMaintenanceLeftMillis());
+        tree.put("readOnly", server.getReadOnly());
+        tree.put("dataBytes", server.getDataBytes());
+        tree.put("diskFreeBytes", server.getDiskFreeBytes());
+        tree.put("diskBytes", server.getDiskTotalBytes());
+        if (server.hasHeartbeatAgeMillis()) {
+            tree.put("heartbeatAgeMillis", server.getHeartbeatAgeMillis());
+        }
+        if (server.getVitals().hasTraffic()) {
+            Traffic traffic = server.getVitals().getTraffic();
+            tree.put(
+                    "traffic",
+                    Map.of(
+                            "uptimeMillis", traffic.getUptimeMillis(),
+                            "reads", traffic.getReadsList(),
+                            "writes", traffic.getWritesList(),
+                            "fsyncs", traffic.getFsyncsList(),
+                            "failed", traffic.getFailed()));
+        }
+        return tree;
+    }
+
+    private Map<String, Object> shard(ShardStatus shard) {
+        TokenRange range = ShardMapMessages.fromMessage(shard.getRecord().getRange());
+        List<String> replicas = shard.getRecord().getReplicasList().stream()
+                .map(replica -> label(replica.getServerId()))
+                .filter(label -> !label.isEmpty())
+                .toList();
+        List<String> unhealthy = shard.getReplicasList().stream()
+                .filter(replica -> !isInService(replica.getServerId())
+                        || !replica.getCaughtUp()
+                        || !replica.getFailure().isEmpty())
+                .map(replica -> label(replica.getServerId()))
+                .toList();
+        return Map.of(
+                "id", shard.getRecord().getShard(),
+                "start", position(new Token(range.startExclusive().bits() + 1)),
+                "size", range.fraction(),
+                "leader", label(shard.getLeader()),
+                "keys", shard.getKeys(),
+                "dataBytes", shard.getDataBytes(),
+                "replicas", replicas,
+                "unhealthy", unhealthy);
+    }
+
+    private Map<String, Object> operation(OperationStatus operation) {
+        Map<String, Object> tree = new HashMap<>();
+        tree.put("number", operation.getNumber());
+        tree.put("kind", operation.getKind());
+        tree.put("shard", operation.getShard());
+        tree.put("source", label(operation.getSource()));
+        tree.put("target", label(operation.getTarget()));
+        tree.put("status", operation.getStatus());
+        tree.put("step", operation.getStep());
+        tree.put("stepsDone", operation.getStepsDone());
+        tree.put("stepsTotal", operation.getStepsTotal());
+        tree.put("sentBytes", operation.getSentBytes());
+        tree.put("totalBytes", operation.getTotalBytes());
+        tree.put("reason", operation.getReason());
+        tree.put("waitsFor", operation.getWaitsFor());
+        return tree;
+    }
+
+    private boolean isInService(long id) {
+        return ClusterProblems.isInService(servers.getOrDefault(id, ServerStatus.getDefaultInstance()));
+    }
+
+    /** Empty for no server and for a removed one. */
+    private String label(long id) {
+        return servers.getOrDefault(id, ServerStatus.getDefaultInstance())
+                .getServer()
+                .getLabel();
+    }
+}

@@ -1,0 +1,131 @@
+package io.ringkv.gateway.console;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.replica.KeyReplica;
+import io.ringkv.client.replica.ReplicaReader;
+import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.gateway.http.Request;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.rpc.support.ChannelCache;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Serves the web console: its files, and the two JSON documents that it reads. The documents are not API; {@code api.js}
+ * describes them. The console changes nothing. Confined to the gateway's event loop.
+ */
+public final class WebConsole {
+
+    /** Only the console's own files may be loaded, and the browser refuses to parse any string as markup or script. */
+    private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
+            + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none';"
+            + " require-trusted-types-for 'script'; trusted-types 'none'";
+
+    private static final List<String> FILES = List.of(
+            "api.js",
+            "charts.js",
+            "colors.js",
+            "console.css",
+            "dom.js",
+            "format.js",
+            "icon.svg",
+            "lookup.js",
+            "main.js",
+            "members.js",
+            "rates.js",
+            "ring.js");
+
+    private static final Map<String, String> TYPES = Map.of(
+            "html", "text/html; charset=utf-8",
+            "js", "text/javascript; charset=utf-8",
+            "css", "text/css; charset=utf-8",
+            "svg", "image/svg+xml");
+
+    private static final Map<String, Response> LOADED = new ConcurrentHashMap<>();
+    private static final ReadOptions READ = ReadOptions.defaults().withTimeout(Duration.ofSeconds(5));
+
+    private final Supplier<RingKvClient> client;
+    private final ChannelCache channels;
+    private final Supplier<String> label;
+    private @Nullable CompletableFuture<Response> latestStatus;
+
+    private WebConsole(Supplier<RingKvClient> client, ChannelCache channels, Supplier<String> label) {
+        this.client = client;
+        this.channels = channels;
+        this.label = label;
+    }
+
+    /**
+     * Adds the console's routes.
+     *
+     * @param channels for reading replicas
+     * @param label of this process
+     */
+    public static void add(
+            Routes routes, Supplier<RingKvClient> client, ChannelCache channels, Supplier<String> label) {
+        WebConsole console = new WebConsole(client, channels, label);
+        routes.get("/", request -> file("index.html").with("Content-Security-Policy", POLICY));
+        FILES.forEach(name -> routes.get("/console/" + name, request -> file(name)));
+        routes.add("GET", "/console/cluster", request -> console.status());
+        routes.add("GET", "/console/key", console::key);
+    }
+
+    private static Response file(String name) {
+        return LOADED.computeIfAbsent(name, first -> {
+            String type = Objects.requireNonNull(TYPES.get(name.substring(name.indexOf('.') + 1)), name);
+            try (InputStream in = Objects.requireNonNull(WebConsole.class.getResourceAsStream(name), name)) {
+                return Response.of(200, type, in.readAllBytes());
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        });
+    }
+
+    /** All open pages share one request to the manager at a time. */
+    private CompletableFuture<Response> status() {
+        if (latestStatus == null || latestStatus.isDone()) {
+            latestStatus = client.get()
+                    .status(READ)
+                    .thenApply(status -> Response.json(200, new ClusterDocument(status).tree(label.get())));
+        }
+        return latestStatus.copy();
+    }
+
+    private CompletableFuture<Response> key(Request request) {
+        Bytes key = request.parameters().get("key");
+        if (key == null) {
+            throw Failures.invalid("The parameter key is missing");
+        }
+        LimitChecks.checkKeyLength(key.size());
+        return client.get().shardMap().thenCompose(map -> lookUp(request, map, key));
+    }
+
+    private CompletableFuture<Response> lookUp(Request request, ShardMap map, Bytes key) {
+        ReplicaReader reader = new ReplicaReader(channels, map, READ.timeout());
+        ShardRecord shard = reader.shardOf(key);
+        request.memory().need((shard.voters().size() + 1L) * Limits.MAX_VALUE_BYTES);
+        CompletableFuture<List<KeyReplica>> replicas = reader.lookUp(key);
+        // The replicas are worth seeing above all when the shard cannot answer.
+        return client.get()
+                .get(key, READ)
+                .handle((result, failure) ->
+                        failure == null ? KeyDocument.of(result) : KeyDocument.of(Failures.of(failure)))
+                .thenCombine(replicas, (read, found) -> Response.json(200, read.tree(key, shard.id(), found)));
+    }
+}

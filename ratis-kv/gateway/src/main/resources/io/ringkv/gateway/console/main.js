@@ -1,0 +1,125 @@
+// Polls the cluster's status, and connects the parts of the page.
+
+import { fetchCluster, fetchKey, Refusal } from "./api.js";
+import { renderCharts } from "./charts.js";
+import { byId, html, render } from "./dom.js";
+import { age, plural } from "./format.js";
+import { renderKey } from "./lookup.js";
+import { renderMembers } from "./members.js";
+import { RateTracker, total } from "./rates.js";
+import { placeOf, renderRing } from "./ring.js";
+
+/** @import { Cluster } from "./api.js" */
+/** @import { Focus } from "./ring.js" */
+
+const POLL_MILLIS = 1000;
+
+/** Every poll is work for the leading manager, and that work grows with the number of shards. */
+const POLL_MILLIS_PER_SHARD = 1;
+const LINKS_MAX = 5;
+
+const tracker = new RateTracker();
+/** @type {Focus} */
+const focus = {};
+/** @type {Cluster | undefined} */
+let cluster;
+let updatedMillis = 0;
+let lookups = 0;
+
+async function poll() {
+    try {
+        if (document.hidden) {
+            renderCharts(undefined, []);
+        } else {
+            await fetchCluster().then(showCluster, showFailure);
+        }
+    } finally {
+        setTimeout(poll, Math.max(POLL_MILLIS, POLL_MILLIS_PER_SHARD * (cluster?.shards.length ?? 0)));
+    }
+}
+
+/** @param {Cluster} latest */
+function showCluster(latest) {
+    cluster = latest;
+    updatedMillis = Date.now();
+    const { problems, shards } = latest;
+    const isUnavailable = latest.complete && shards.some(shard => !shard.leader);
+    showHealth(problems.length === 0 ? "good" : isUnavailable ? "bad" : "warn",
+        problems.length === 0 ? "Healthy" : plural(problems.length, "problem"));
+    document.body.classList.remove("stale");
+    render("connection");
+    render("origin", `cluster ${latest.id.slice(0, 8)}, seen from ${latest.servedBy}`);
+    render("problems", ...problems.map(problem => html("li", {}, problem)));
+    const rates = tracker.update(latest);
+    renderCharts(total([...rates.values()]), latest.bucketSeconds);
+    renderMembers(latest, rates);
+    renderRing(latest, focus);
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+    const name = cluster ? `${cluster.servedBy} (${location.host})` : location.host;
+    const others = (cluster?.servers ?? [])
+        .filter(server => server.inService && server.httpAddress && server.label !== cluster?.servedBy)
+        .slice(0, LINKS_MAX);
+    showHealth("bad", error instanceof Refusal ? "No status" : "Disconnected");
+    document.body.classList.add("stale");
+    render("connection",
+        html("b", {}, error instanceof Refusal ? `${name} has no status: ${error.message}` : `${name} does not answer.`),
+        // The age would make a screen reader repeat the alert every second.
+        cluster && html("span", { "aria-hidden": "true" }, `The page shows the cluster as it was ${age(Date.now() - updatedMillis)} ago.`),
+        html("span", {}, "Retrying."),
+        others.length > 0 && html("span", {}, "Other consoles:"),
+        ...others.map(server => html("a", { href: `http://${server.httpAddress}/` }, server.label)));
+    renderCharts(undefined, []);
+}
+
+/**
+ * @param {string} style
+ * @param {string} text
+ */
+function showHealth(style, text) {
+    byId("health").className = `badge ${style}`;
+    render("health", text);
+    document.title = `${text} \u00b7 RingKV`;
+}
+
+/** @param {Focus} change */
+function refocus(change) {
+    Object.assign(focus, change);
+    if (cluster) {
+        renderRing(cluster, focus);
+    }
+}
+
+/** @param {string} key */
+async function lookUp(key) {
+    const lookup = ++lookups;
+    render("found", html("p", { class: "faint" }, "Asking the replicas\u2026"));
+    refocus({ key: undefined });
+    try {
+        const report = await fetchKey(key);
+        if (lookup === lookups) {
+            renderKey(cluster, key, report);
+            refocus({ key: report.position });
+        }
+    } catch (error) {
+        if (lookup === lookups) {
+            render("found", html("p", { class: "bad" }, error instanceof Refusal ? error.message : `${location.host} does not answer.`));
+        }
+    }
+}
+
+byId("lookup").addEventListener("submit", event => {
+    event.preventDefault();
+    lookUp(/** @type {HTMLInputElement} */ (byId("key")).value);
+});
+byId("ring").addEventListener("pointermove", event => refocus({ pointer: placeOf(event, byId("ring").getBoundingClientRect()) }));
+byId("ring").addEventListener("pointerleave", () => refocus({ pointer: undefined }));
+byId("servers").addEventListener("pointerover", event =>
+    refocus({ server: /** @type {Element} */ (event.target).closest("tr")?.dataset.server }));
+byId("servers").addEventListener("pointerleave", () => refocus({ server: undefined }));
+byId("theme").addEventListener("click", () => document.documentElement.classList.toggle("inverted"));
+
+renderCharts(undefined, []);
+poll();

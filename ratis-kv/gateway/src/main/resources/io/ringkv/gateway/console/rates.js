@@ -1,0 +1,96 @@
+// Derives rates and percentiles from the counters in the servers' heartbeats.
+
+/** @import { Cluster, Traffic } from "./api.js" */
+
+/** @typedef {{reads: number[], writes: number[], fsyncs: number[], failed: number}} Rates Per second, by bucket. */
+
+/** Rates are averages over at least this much of a server's own time, if the page has been open for that long. */
+const WINDOW_MILLIS = 3000;
+
+/** An older heartbeat says nothing about the present. */
+const HEARTBEAT_AGE_MAX_MILLIS = 3000;
+
+/** @type {(values: number[]) => number} */
+export const sum = values => values.reduce((total, value) => total + value, 0);
+
+export class RateTracker {
+    /** @type {Map<string, Traffic[]>} */
+    #samples = new Map();
+
+    /**
+     * Returns the rates of the servers that have reported twice since they started.
+     *
+     * @param {Cluster} cluster
+     */
+    update(cluster) {
+        /** @type {Map<string, Rates>} */
+        const rates = new Map();
+        const before = this.#samples;
+        this.#samples = new Map();
+        for (const { label, traffic, heartbeatAgeMillis = Infinity } of cluster.servers) {
+            if (!traffic || heartbeatAgeMillis > HEARTBEAT_AGE_MAX_MILLIS) {
+                continue;
+            }
+            const samples = (before.get(label) ?? []).filter(sample => precedes(sample, traffic));
+            while (samples.length > 1 && traffic.uptimeMillis - samples[1].uptimeMillis >= WINDOW_MILLIS) {
+                samples.shift();
+            }
+            if (samples.length > 0) {
+                rates.set(label, between(samples[0], traffic));
+            }
+            this.#samples.set(label, [...samples, traffic]);
+        }
+        return rates;
+    }
+}
+
+/** @type {(first: Traffic, last: Traffic) => boolean} False if the server has restarted in between. */
+const precedes = (first, last) =>
+    first.uptimeMillis < last.uptimeMillis
+    && first.failed <= last.failed
+    && first.reads.every((count, i) => count <= last.reads[i])
+    && first.writes.every((count, i) => count <= last.writes[i])
+    && first.fsyncs.every((count, i) => count <= last.fsyncs[i]);
+
+/**
+ * @param {Traffic} first
+ * @param {Traffic} last
+ * @returns {Rates}
+ */
+function between(first, last) {
+    const seconds = (last.uptimeMillis - first.uptimeMillis) / 1000;
+    /** @param {"reads" | "writes" | "fsyncs"} kind */
+    const rate = kind => last[kind].map((count, i) => (count - first[kind][i]) / seconds);
+    return { reads: rate("reads"), writes: rate("writes"), fsyncs: rate("fsyncs"), failed: (last.failed - first.failed) / seconds };
+}
+
+/**
+ * @param {Rates[]} all
+ * @returns {Rates | undefined}
+ */
+export function total(all) {
+    /** @param {"reads" | "writes" | "fsyncs"} kind */
+    const add = kind => all[0][kind].map((_, i) => sum(all.map(rates => rates[kind][i])));
+    return all.length === 0
+        ? undefined
+        : { reads: add("reads"), writes: add("writes"), fsyncs: add("fsyncs"), failed: sum(all.map(rates => rates.failed)) };
+}
+
+/**
+ * Interpolates within a bucket, like Prometheus' histogram_quantile. NaN if all buckets are empty.
+ *
+ * @param {number} fraction
+ * @param {number[]} buckets
+ * @param {number[]} bounds
+ */
+export function quantile(fraction, buckets, bounds) {
+    let rank = fraction * sum(buckets);
+    for (const [i, count] of buckets.entries()) {
+        if (count > 0 && rank <= count) {
+            const lower = bounds[i - 1] ?? 0;
+            return lower + (((bounds[i] ?? lower) - lower) * rank) / count;
+        }
+        rank -= count;
+    }
+    return NaN;
+}

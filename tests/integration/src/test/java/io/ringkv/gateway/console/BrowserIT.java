@@ -1,0 +1,133 @@
+package io.ringkv.gateway.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.SourceTree;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.main.ServerProcess;
+import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.cluster.LongTimeouts;
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Uses the console in Chromium while servers die. It leaves screenshots in {@code target/console}. */
+@Tag("system")
+final class BrowserIT {
+    private static final String KEY = "<img src=x onerror=\"window.hacked=1\"> größe+&#%2F";
+    private static final String VALUE = "</pre><script>window.hacked=1</script>";
+
+    /** While it is set, servers ignore the manager's instructions, so operations last until the page has shown them. */
+    private volatile boolean stalled;
+
+    @Test
+    void followsTheClusterAndSaysWhenItsOwnServerIsGone(@TempDir Path directory) throws IOException {
+        Path screenshots = Files.createDirectories(SourceTree.ROOT.resolve("target/console"));
+        EmbeddedClusterOptions options =
+                EmbeddedClusterOptions.ofServers(4).withManagers(1).withShards(4);
+        try (Browser browser = new Browser(directory);
+                EmbeddedCluster cluster =
+                        EmbeddedCluster.start(options, config -> ServerProcess.start(config, new Stalling()))) {
+            String origin = "http://" + Http.addressOf(cluster, "s1") + "/";
+            browser.open(origin);
+            browser.awaitText("#health", "Healthy");
+            assertThat(browser.text("#servers .server").lines()).containsExactly("s1", "s2", "s3", "s4");
+            assertThat(browser.text("#ring .number").lines()).containsExactly("1", "2", "3", "4");
+
+            showsTraffic(browser, cluster);
+            showsMarkupAsText(browser, cluster);
+            hasTwoThemes(browser);
+
+            stalled = true;
+            cluster.kill("s4");
+            browser.awaitText("[data-server=s4]", "Down");
+            browser.awaitText("#problems", "servers down: .*s4");
+            browser.awaitText("#operations", "Replace replica of shard \\d+s4");
+            browser.screenshot(screenshots.resolve("server-down.png"));
+
+            browser.block("*/console/cluster");
+            browser.awaitText("#health", "Disconnected");
+            browser.block();
+            browser.awaitText("#connection", "^$");
+
+            cluster.kill("s1");
+            browser.awaitText("#connection", "s1 .* does not answer");
+            assertThat(browser.text("#health")).isEqualTo("Disconnected");
+            browser.screenshot(screenshots.resolve("disconnected.png"));
+            assertThat(browser.takeErrors())
+                    .allMatch(error ->
+                            error.matches(Pattern.quote(origin) + "console/(cluster|key\\S*) - Failed to load.*"));
+        }
+    }
+
+    private static void showsTraffic(Browser browser, EmbeddedCluster cluster) {
+        Pattern figures = Pattern.compile("(?s)[1-9][\\d,]*reads[1-9][\\d,]*writes.*sp99.*sp99.*sp99");
+        EmbeddedCluster.await(
+                Http.TIMEOUT,
+                () -> {
+                    put(cluster, "load", Bytes.utf8("value"));
+                    cluster.client().get(Bytes.utf8("load"), LongTimeouts.READ).join();
+                    return figures.matcher(browser.text(".figures")).find();
+                },
+                () -> "rates and latencies in " + browser.text(".figures"));
+    }
+
+    private static void showsMarkupAsText(Browser browser, EmbeddedCluster cluster) {
+        put(cluster, KEY, Bytes.utf8(VALUE + "\u001b\u202e"));
+
+        // Followers apply an entry a little later than the leader.
+        EmbeddedCluster.await(
+                Http.TIMEOUT, () -> lookUp(browser, KEY).split("Same", -1).length == 3, () -> browser.text("#found"));
+
+        assertThat(browser.text("#found .key")).isEqualTo(KEY);
+        assertThat(browser.text("#found pre")).isEqualTo(VALUE + "\\u001b\\u202e");
+        assertThat(browser.text("#found tbody tr").lines()).hasSize(3);
+        assertThat(browser.run("return window.hacked ?? document.querySelectorAll('#found img, #found script').length")
+                        .getAsInt())
+                .isZero();
+        assertThat(browser.text("#ring .marker")).isNotEmpty();
+    }
+
+    private static String lookUp(Browser browser, String key) {
+        browser.type("#key", key);
+        browser.click("#lookup button");
+        browser.awaitText("#found", "^(?!Asking).");
+        return browser.text("#found pre").isEmpty() ? "" : browser.text("#found");
+    }
+
+    private static void hasTwoThemes(Browser browser) {
+        String background = "return getComputedStyle(document.body).backgroundColor";
+        browser.prefer("light");
+        String light = browser.run(background).getAsString();
+        browser.prefer("dark");
+        assertThat(browser.run(background).getAsString()).isNotEqualTo(light);
+        browser.click("#theme");
+        assertThat(browser.run(background).getAsString()).isEqualTo(light);
+    }
+
+    private static void put(EmbeddedCluster cluster, String key, Bytes value) {
+        cluster.client().put(Bytes.utf8(key), value, LongTimeouts.WRITE).join();
+    }
+
+    private final class Stalling implements ServerParts {
+        @Override
+        public ReplicaHost instructed(ReplicaHost host, Supplier<Optional<ShardMap>> maps) {
+            InvocationHandler handler = (proxy, method, arguments) ->
+                    stalled && method.getName().equals("obey") ? null : method.invoke(host, arguments);
+            return (ReplicaHost)
+                    Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {ReplicaHost.class}, handler);
+        }
+    }
+}
