@@ -40,6 +40,8 @@ import io.ringkv.cli.replica.ReplicasCommand;
 import io.ringkv.cli.ring.RingDiffCommand;
 import io.ringkv.cli.ring.RingHistoryCommand;
 import io.ringkv.cli.ring.RingShowCommand;
+import io.ringkv.cli.shell.KeyRangeReadCommand;
+import io.ringkv.cli.shell.ShellCommand;
 import io.ringkv.cli.status.ExplainServerCommand;
 import io.ringkv.cli.status.ExplainShardCommand;
 import io.ringkv.cli.status.KeyRangeCommand;
@@ -71,8 +73,10 @@ final class Commands {
             BatchCommand.class,
             ImportCommand.class,
             ExportCommand.class,
+            ShellCommand.class,
             StatusCommand.class,
             KeyRangeCommand.class,
+            KeyRangeReadCommand.class,
             LocateCommand.class,
             ReplicasCommand.class,
             HandoffCommand.class,

@@ -91,6 +91,8 @@ final class HelpLayout implements IHelpSectionRenderer {
             case "replicas", "handoff" -> "Inspect";
             case "plan", "apply", "op", "recover", "compact" -> "Administer";
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
+            case "shell" -> "Data";
+            case "keyrange_read" -> "Inspect";
             default -> "Other";
         };
     }

@@ -1,28 +1,20 @@
 package io.ringkv.app;
 
 import io.ringkv.cli.Console;
-import io.ringkv.cli.Main;
 import io.ringkv.cli.RingKvTask;
-import io.ringkv.cli.Words;
-import io.ringkv.cli.bench.CommandScript;
+import io.ringkv.cli.shell.Connection;
+import io.ringkv.cli.shell.Shell;
+import io.ringkv.client.ClientOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.jline.reader.EndOfFileException;
-import org.jline.reader.LineReader;
-import org.jline.reader.LineReaderBuilder;
-import org.jline.reader.UserInterruptException;
-import org.jline.terminal.Terminal;
-import org.jline.terminal.TerminalBuilder;
+import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -30,7 +22,7 @@ import picocli.CommandLine.Option;
 @Command(
         name = "dev",
         description = {
-            "Run three managers and three servers in this process, with a prompt for ringkv commands.",
+            "Run three managers and three servers in this process, with the prompt of ringkv shell.",
             "Commands from a pipe run until one fails, as with --exec.",
             "Unless --data is given, data is kept in a temporary directory that is deleted on exit."
         },
@@ -42,6 +34,8 @@ import picocli.CommandLine.Option;
             "  ringkv dev --data /tmp/my-ring --shards 12"
         })
 public final class DevCommand extends RingKvTask {
+    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+
     @Option(
             names = "--servers",
             paramLabel = "N",
@@ -74,7 +68,7 @@ public final class DevCommand extends RingKvTask {
     private @Nullable String commands;
 
     @Override
-    protected int run(Console console) throws IOException {
+    protected int run(Console console) throws IOException, InterruptedException {
         Path temporary = Path.of(System.getProperty("java.io.tmpdir"));
         if (data == null && !Files.isWritable(temporary)) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
@@ -86,44 +80,17 @@ public final class DevCommand extends RingKvTask {
                 EmbeddedClusterOptions.ofServers(servers).withManagers(managers).withShards(shards);
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(data == null ? options : options.withDirectory(data.toAbsolutePath()))) {
-            CommandLine line = Main.commandLine(context().withClient(cluster.client()));
-            CommandScript script = new CommandScript(line, console::warn);
-            if (commands != null) {
-                return script.run(Words.ofCommands(commands));
-            }
-            console.say("Cluster of " + servers + " servers and " + managers
-                    + " managers is ready. To use it from another terminal, run");
-            console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
-            console.say("Type help, any ringkv command, or exit.");
-            return context().inTerminal() && context().outTerminal()
-                    ? prompt(script)
-                    : script.runLines(
-                            new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8)));
-        }
-    }
-
-    /** Runs the interactive prompt, which continues after a command fails. */
-    private static int prompt(CommandScript script) throws IOException {
-        try (Terminal terminal = TerminalBuilder.builder().system(true).build()) {
-            LineReader reader = LineReaderBuilder.builder()
-                    .terminal(terminal)
-                    .appName("ringkv")
-                    // An exclamation mark in a value must not trigger history expansion.
-                    .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
-                    .build();
-            while (true) {
-                String text;
-                try {
-                    text = reader.readLine("ringkv> ");
-                } catch (UserInterruptException interrupted) {
-                    continue;
-                } catch (EndOfFileException end) {
-                    return 0;
+            ClientOptions.Builder client = ClientOptions.builder().endpoints(cluster.endpoints());
+            try (Connection connection =
+                    new Connection(context().connector(), client, cluster.client(), CONNECT_TIMEOUT)) {
+                Shell shell = new Shell(context(), connection, List.of());
+                if (commands != null) {
+                    return shell.run(commands);
                 }
-                if (CommandScript.isEnd(text)) {
-                    return 0;
-                }
-                int unusedExitCode = script.runLine(text);
+                console.say("Cluster of " + servers + " servers and " + managers
+                        + " managers is ready. To use it from another terminal, run");
+                console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
+                return shell.runInput(console, true);
             }
         }
     }

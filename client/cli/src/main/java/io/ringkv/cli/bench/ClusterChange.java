@@ -5,6 +5,7 @@ import io.ringkv.cli.Main;
 import io.ringkv.cli.Words;
 import io.ringkv.client.RingKvClient;
 import java.util.List;
+import picocli.CommandLine;
 
 /**
  * Runs {@code ringkv} commands inside the benchmark process. A separate JVM would take CPU time from the servers being
@@ -13,7 +14,7 @@ import java.util.List;
 final class ClusterChange {
     private final String text;
     private final List<List<String>> commands;
-    private final CommandScript script;
+    private final CommandLine line;
 
     /**
      * Prepares the commands.
@@ -33,12 +34,18 @@ final class ClusterChange {
                 false,
                 context.connector(),
                 false);
-        this.script = new CommandScript(Main.commandLine(toStandardError.withClient(client)), problem -> {});
+        this.line = Main.commandLine(toStandardError.withClient(client));
     }
 
     /** Runs the commands until one fails; returns its exit code, 0 if none did. */
     int run() {
-        return script.run(commands);
+        for (List<String> words : commands) {
+            int exitCode = line.execute(words.toArray(String[]::new));
+            if (exitCode != 0) {
+                return exitCode;
+            }
+        }
+        return 0;
     }
 
     @Override

@@ -1,0 +1,237 @@
+package io.ringkv.cli.shell;
+
+import io.ringkv.cli.CliContext;
+import io.ringkv.cli.ConnectionOptions;
+import io.ringkv.cli.Main;
+import io.ringkv.cli.output.ByteText;
+import io.ringkv.cli.shell.LineParser.Call;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.FilterOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InterruptedIOException;
+import java.io.OutputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+
+/**
+ * Runs the commands of a line. Used by one thread at a time, apart from {@link #cancel}. A cancelled interpreter is not
+ * used again, so a command that is slow to end cannot disturb later ones.
+ */
+final class Interpreter {
+    /** These take over the signals or the terminal of their process. */
+    private static final Set<String> NEED_OWN_PROCESS =
+            Set.of("shell", "dev", "server", "servers", "manager", "lab server");
+
+    /** These keep no state between runs, which saves a long script from building the commands for each line. */
+    private static final Set<String> REUSABLE = Set.of("put", "get", "del", "incr");
+
+    private final CliContext context;
+    private final Connection connection;
+    private final List<String> defaults;
+    private final boolean inputIsFree;
+    private final NoInput noInput = new NoInput();
+    private final List<RingKvClient> otherClients = new ArrayList<>();
+    private final ShellWords shellWords;
+    private @Nullable CommandLine commands;
+    private volatile boolean cancelled;
+    private boolean hasQuit;
+
+    /** @param inputIsFree whether commands may read standard input, because the shell does not */
+    Interpreter(CliContext context, Connection connection, List<String> defaults, boolean inputIsFree) {
+        this.context = context;
+        this.connection = connection;
+        this.defaults = defaults;
+        this.inputIsFree = inputIsFree;
+        this.shellWords = new ShellWords(this, connection);
+    }
+
+    /** Runs commands until one fails, since later ones may depend on it, and returns its exit code. */
+    int run(String text, boolean semicolons) {
+        try {
+            for (Call call : LineParser.parse(text, semicolons, model())) {
+                int exitCode = cancelled ? ExitCode.INTERRUPTED.value() : run(call);
+                if (exitCode != 0 || hasQuit) {
+                    return exitCode;
+                }
+            }
+            return 0;
+        } catch (RingKvException e) {
+            commands().getErr().println(ByteText.visible(Bytes.utf8(String.valueOf(e.getMessage()))));
+            return e.code().exitCode().value();
+        }
+    }
+
+    private int run(Call call) {
+        if (!call.path().isEmpty()) {
+            return call.spec().name().equals("help") ? shellWords.help(call.arguments()) : execute(call);
+        }
+        if (call.arguments().isEmpty()) {
+            return shellWords.help(List.of());
+        }
+        return ShellWords.NAMES.contains(call.arguments().get(0)) ? shellWords.run(call.arguments()) : execute(call);
+    }
+
+    /** Runs a {@code ringkv} command, whose name may have several words. */
+    int execute(String name, List<String> arguments) {
+        Call named = LineParser.parse(name, false, model()).get(0);
+        return execute(new Call(named.spec(), named.path(), arguments));
+    }
+
+    private int execute(Call call) {
+        String name = String.join(" ", call.path());
+        if (NEED_OWN_PROCESS.contains(name) && call.arguments().stream().noneMatch(List.of("-h", "--help")::contains)) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("ringkv " + name + " needs a process of its own, and cannot run in the shell")
+                    .advice("Run it in another terminal, or type help " + name)
+                    .build();
+        }
+        List<String> words = new ArrayList<>(call.path());
+        for (String option : defaults) {
+            if (!name.isEmpty() && call.spec().optionsMap().containsKey(option.split("=", 2)[0])) {
+                words.add(option);
+            }
+        }
+        words.addAll(call.arguments());
+        noInput.reset(call.spec().name());
+        try {
+            return commands().execute(words.toArray(String[]::new));
+        } finally {
+            otherClients.forEach(RingKvClient::close);
+            otherClients.clear();
+            if (!REUSABLE.contains(call.spec().name())) {
+                forgetCommands();
+            }
+        }
+    }
+
+    /** Makes the next command see the current endpoints. */
+    void forgetCommands() {
+        commands = null;
+    }
+
+    /** Prints a line to standard output. */
+    void print(String line) {
+        commands().getOut().println(line);
+    }
+
+    /** Prints a notice to standard error. */
+    void say(String line) {
+        if (!defaults.contains("--quiet")) {
+            commands().getErr().println(line);
+        }
+    }
+
+    /** Describes all {@code ringkv} commands. */
+    CommandSpec model() {
+        return commands().getCommandSpec();
+    }
+
+    void quit() {
+        hasQuit = true;
+    }
+
+    boolean hasQuit() {
+        return hasQuit;
+    }
+
+    /** Ends all output of the running command, and keeps further ones from starting. */
+    void cancel() {
+        cancelled = true;
+    }
+
+    private CommandLine commands() {
+        if (commands == null) {
+            Map<String, String> environment = new HashMap<>(context.environment());
+            environment.put(ConnectionOptions.ENDPOINTS_VARIABLE, connection.endpoints());
+            commands = Main.commandLine(new CliContext(
+                    inputIsFree ? context.in() : noInput,
+                    new UntilCancelled(context.out(), true),
+                    new UntilCancelled(context.err(), false),
+                    environment,
+                    context.outTerminal(),
+                    context.errTerminal(),
+                    this::client,
+                    true));
+        }
+        return commands;
+    }
+
+    /** A command gets its own client if it names another cluster, or wants several, as benchmarks do. */
+    private RingKvClient client(ClientOptions options) {
+        if (Connection.endpointsOf(options).equals(connection.endpoints())
+                && options.eventLoops().isEmpty()) {
+            return connection.client();
+        }
+        RingKvClient other = context.connector().apply(options);
+        otherClients.add(other);
+        return other;
+    }
+
+    private final class UntilCancelled extends FilterOutputStream {
+        private final boolean endsCommand;
+
+        UntilCancelled(OutputStream out, boolean endsCommand) {
+            super(out);
+            this.endsCommand = endsCommand;
+        }
+
+        @Override
+        public void write(int b) throws IOException {
+            write(new byte[] {(byte) b}, 0, 1);
+        }
+
+        @Override
+        public void write(byte[] data, int offset, int length) throws IOException {
+            if (!cancelled) {
+                out.write(data, offset, length);
+            } else if (endsCommand) {
+                throw new InterruptedIOException("cancelled");
+            }
+        }
+    }
+
+    /** Stands in for standard input, which holds the shell's commands. A value of {@code -} is just that text. */
+    private static final class NoInput extends InputStream {
+        private boolean isValue;
+        private boolean atEnd;
+
+        void reset(String command) {
+            isValue = command.equals("put") || command.equals("cas");
+            atEnd = false;
+        }
+
+        @Override
+        public int read() {
+            byte[] one = new byte[1];
+            return read(one, 0, 1) < 0 ? -1 : one[0];
+        }
+
+        @Override
+        public int read(byte[] data, int offset, int length) {
+            if (!isValue) {
+                throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                        .sentence("A command cannot read standard input, because the shell reads it")
+                        .advice("Give the command a file or arguments")
+                        .build();
+            }
+            if (atEnd || length == 0) {
+                return atEnd ? -1 : 0;
+            }
+            atEnd = true;
+            data[offset] = '-';
+            return 1;
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package io.ringkv.cli.shell;
+
+import io.ringkv.cli.CliContext;
+import io.ringkv.cli.Console;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import org.jline.terminal.Terminal;
+import org.jline.terminal.TerminalBuilder;
+import org.jspecify.annotations.Nullable;
+
+/** Runs commands from an argument, a script or a terminal on one connection. Used by one thread. */
+public final class Shell {
+    /** Room for the largest value, also in base64. */
+    static final int LINE_CHARS_MAX = 4 << 20;
+
+    private final CliContext context;
+    private final Connection connection;
+    private final List<String> defaults;
+
+    /** @param defaults options, such as {@code --output=json}, for every command that has them */
+    public Shell(CliContext context, Connection connection, List<String> defaults) {
+        this.context = context;
+        this.connection = connection;
+        this.defaults = List.copyOf(defaults);
+    }
+
+    /** Runs semicolon-separated commands until one fails, and returns its exit code. They may read standard input. */
+    public int run(String commands) {
+        return new Interpreter(context, connection, defaults, true).run(commands, true);
+    }
+
+    /**
+     * Opens the prompt on a terminal. Otherwise runs standard input as a script until a command fails.
+     *
+     * @param semicolons whether semicolons separate the commands of a script
+     */
+    public int runInput(Console console, boolean semicolons) throws IOException, InterruptedException {
+        if (!context.inTerminal() || !context.outTerminal()) {
+            return runScript(console, semicolons);
+        }
+        try (Terminal terminal = TerminalBuilder.builder()
+                .system(true)
+                .encoding(StandardCharsets.UTF_8)
+                .build()) {
+            console.say("Using " + connection.endpoints() + ". Type help for the commands, and quit to leave.");
+            prompt(terminal).run();
+            return 0;
+        }
+    }
+
+    Prompt prompt(Terminal terminal) {
+        return new Prompt(terminal, this::interpreter, connection, context.environment());
+    }
+
+    private Interpreter interpreter() {
+        return new Interpreter(context, connection, defaults, false);
+    }
+
+    private int runScript(Console console, boolean semicolons) throws IOException {
+        Reader in = new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8));
+        Interpreter interpreter = interpreter();
+        for (long number = 1; !interpreter.hasQuit(); number++) {
+            String line = readLine(in, number);
+            if (line == null) {
+                break;
+            }
+            int exitCode = interpreter.run(line, semicolons);
+            if (exitCode != 0) {
+                if (!console.json()) {
+                    console.say("The script stopped at line " + number + ".");
+                }
+                return exitCode;
+            }
+        }
+        return 0;
+    }
+
+    private static @Nullable String readLine(Reader in, long number) throws IOException {
+        StringBuilder line = new StringBuilder();
+        int c = in.read();
+        if (number == 1 && c == '\uFEFF') {
+            c = in.read();
+        }
+        for (; c >= 0 && c != '\n'; c = in.read()) {
+            if (line.append((char) c).length() > LINE_CHARS_MAX) {
+                throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)
+                        .sentence("Line " + number + " is longer than " + LINE_CHARS_MAX + " characters")
+                        .advice("To load a data file, use ringkv import")
+                        .build();
+            }
+        }
+        return c < 0 && line.isEmpty() ? null : line.toString();
+    }
+}

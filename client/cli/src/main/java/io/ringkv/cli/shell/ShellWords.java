@@ -1,0 +1,216 @@
+package io.ringkv.cli.shell;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import io.ringkv.cli.status.ProcessProbe;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.ServerRecord;
+import io.ringkv.rpc.ServerState;
+import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.support.HostPort;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.slf4j.LoggerFactory;
+
+/** The commands that exist only in the shell. Used by one thread at a time. */
+final class ShellWords {
+    static final List<String> NAMES =
+            List.of("connect", "disconnect", "remove", "add", "print", "logLevel", "loglevel", "quit", "exit");
+    static final List<String> LOG_LEVELS = List.of("ALL", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF");
+
+    private static final String HELP = """
+            In the shell:
+              connect HOST PORT        Use the cluster of this server or manager.
+              disconnect               Close the connection.
+              put KEY VALUE            The value is the rest of the line, as typed.
+              remove KEY               Delete a key.
+              print                    Show the state of the cluster.
+              remove server HOST PORT  Move all data off a server. It keeps running.
+              add server HOST PORT     Let a running server hold data (again).
+              logLevel LEVEL           Set the log level of this process, ALL to OFF.
+              help COMMAND             Describe a command.
+              quit, exit, Ctrl-D       Leave the shell.
+            Tab completes, Ctrl-R searches the history, and Ctrl-C cancels a command.""";
+
+    private final Interpreter interpreter;
+    private final Connection connection;
+
+    ShellWords(Interpreter interpreter, Connection connection) {
+        this.interpreter = interpreter;
+        this.connection = connection;
+    }
+
+    int help(List<String> words) {
+        if (!words.isEmpty() && !NAMES.contains(words.get(0))) {
+            return interpreter.execute("help", words);
+        }
+        if (words.isEmpty()) {
+            int unusedExitCode = interpreter.execute("help", words);
+            interpreter.print("");
+        }
+        interpreter.print(HELP);
+        return 0;
+    }
+
+    /** Runs a command that begins with one of {@link #NAMES}, and returns its exit code. */
+    int run(List<String> words) {
+        List<String> arguments = words.subList(1, words.size());
+        switch (words.get(0)) {
+            case "connect" -> {
+                connection.connect(
+                        arguments.isEmpty() ? connection.endpoints() : address(arguments, "connect HOST PORT"));
+                interpreter.forgetCommands();
+                interpreter.say("Connected to " + connection.endpoints() + ".");
+            }
+            case "disconnect" -> {
+                connection.close();
+                interpreter.say("Disconnected.");
+            }
+            case "remove" -> {
+                boolean isKey = arguments.size() == 1 && !arguments.get(0).equals("server");
+                return isKey ? interpreter.execute("del", List.of("--", arguments.get(0))) : remove(arguments);
+            }
+            case "add" -> {
+                return add(arguments);
+            }
+            case "print" -> {
+                return interpreter.execute("status", arguments);
+            }
+            case "logLevel", "loglevel" -> logLevel(arguments);
+            default -> interpreter.quit();
+        }
+        return 0;
+    }
+
+    private void logLevel(List<String> arguments) {
+        if (!(LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof Logger root)) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("This process was started without logging")
+                    .advice("Set RINGKV_LOG_LEVEL, and start the shell again")
+                    .build();
+        }
+        if (!arguments.isEmpty()) {
+            String level = String.join(" ", arguments).toUpperCase(Locale.ROOT);
+            if (!LOG_LEVELS.contains(level)) {
+                throw usage("logLevel " + String.join("|", LOG_LEVELS));
+            }
+            root.setLevel(level.equals("ALL") ? Level.TRACE : Level.toLevel(level, Level.ERROR));
+        }
+        interpreter.say("The log level is " + root.getLevel() + ".");
+    }
+
+    /** Drains the server. Unlike {@code server remove}, that leaves it running and can be undone. */
+    private int remove(List<String> arguments) {
+        String name = serverName(arguments, "remove KEY, or remove server HOST PORT");
+        String server = nameOf(find(name).orElseThrow(() -> notFound(name)));
+        int exitCode = interpreter.execute("server drain", List.of("--wait", "--", server));
+        if (exitCode == 0) {
+            interpreter.say("Server " + server + " now holds no data. Type add server " + server
+                    + " to use it again, or server remove " + server + " to remove it permanently.");
+        }
+        return exitCode;
+    }
+
+    /** A server registers by itself, so adding one means ending its drain and waiting until it has joined. */
+    private int add(List<String> arguments) {
+        String name = serverName(arguments, "add server HOST PORT");
+        Optional<ServerStatus> known = find(name);
+        String address =
+                known.map(server -> server.getServer().getClientAddress()).orElse(name);
+        if (known.isEmpty() && identify(name).isEmpty()) {
+            throw notFound(name);
+        }
+        int exitCode = interpreter.execute("wait", List.of("--for=joined", "--quiet", "--members=" + address));
+        if (exitCode != 0) {
+            return exitCode;
+        }
+        ServerStatus server = find(name).orElseThrow(() -> notFound(name));
+        if (server.getDraining()) {
+            return interpreter.execute("server undrain", List.of("--", nameOf(server)));
+        }
+        interpreter.say("Server " + nameOf(server) + " is in the cluster.");
+        return 0;
+    }
+
+    /** Finds a server by label, id or address. Of several that have used an address, prefers one that is not DOWN. */
+    private Optional<ServerStatus> find(String name) {
+        HostPort address = HostPort.parseOrNull(name);
+        Optional<ServerRecord> running = identify(name);
+        Predicate<ServerRecord> matches = server -> {
+            if (address == null) {
+                return server.getLabel().equals(name) || idOf(server).equals(name);
+            }
+            return running.isPresent()
+                    ? running.get().getServerId() == server.getServerId()
+                    : HostPort.parse(server.getClientAddress()).resolve().equals(address.resolve());
+        };
+        ReadOptions options = ReadOptions.defaults().withTimeout(connection.timeout());
+        return connection.client().blocking().status(options).getServersList().stream()
+                .filter(server -> server.getServer().getState() != ServerState.SERVER_STATE_REMOVED)
+                .filter(server -> matches.test(server.getServer()))
+                .min(Comparator.comparing(server -> server.getServer().getState() == ServerState.SERVER_STATE_DOWN));
+    }
+
+    /** The server that answers at an address, which need not be the one that it advertises. */
+    private Optional<ServerRecord> identify(String name) {
+        HostPort address = HostPort.parseOrNull(name);
+        if (address == null) {
+            return Optional.empty();
+        }
+        try (ProcessProbe probe = new ProcessProbe(List.of(address))) {
+            return probe.identify(connection.timeout().toMillis())
+                    .getOrDefault(address, Optional.empty())
+                    .filter(ProcessIdentity::hasServer)
+                    .map(ProcessIdentity::getServer);
+        }
+    }
+
+    private RingKvException notFound(String name) {
+        return RingKvException.builder(ErrorCode.SERVER_NOT_FOUND)
+                .sentence("The cluster has no server " + name)
+                .advice("Type server list to see its servers. To start a new one, run ringkv server --data DIR"
+                        + " --base-port PORT --join " + connection.endpoints() + " in another terminal")
+                .build();
+    }
+
+    private static String nameOf(ServerStatus server) {
+        String label = server.getServer().getLabel();
+        return label.isEmpty() ? idOf(server.getServer()) : label;
+    }
+
+    private static String idOf(ServerRecord server) {
+        return new ServerId(server.getServerId()).toString();
+    }
+
+    private static String serverName(List<String> arguments, String usage) {
+        return address(arguments.indexOf("server") == 0 ? arguments.subList(1, arguments.size()) : arguments, usage);
+    }
+
+    /** Accepts a host and a port as two words, or any single word. */
+    private static String address(List<String> words, String usage) {
+        if (words.size() == 1) {
+            return words.get(0);
+        }
+        if (words.size() != 2 || !words.get(1).matches("[0-9]+")) {
+            throw usage(usage);
+        }
+        String host = words.get(0);
+        boolean needsBrackets = host.contains(":") && !host.startsWith("[");
+        return HostPort.parse((needsBrackets ? "[" + host + "]" : host) + ":" + words.get(1))
+                .toString();
+    }
+
+    private static RingKvException usage(String usage) {
+        return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                .sentence("The arguments do not fit this command")
+                .advice("Type " + usage)
+                .build();
+    }
+}
