@@ -13,7 +13,7 @@ clock_library() {
 
 # Fails with the reason if this machine does not support --clocks.
 clocks_usable() {
-  [ -n "$(clock_library)" ] || { say "--clocks needs libfaketime (scripts/faults/install)"; return 1; }
+  [ -n "$(clock_library)" ] || { say "--clocks needs libfaketime ($here/faults/install)"; return 1; }
 }
 
 # Adds to `preloaded` and `process_env` what gives a process its own wall clock. The monotonic clock stays correct.

@@ -17,7 +17,7 @@ disks_usable() {
   [ "$(uname -s)" = Linux ] || { say "--disks needs Linux"; return 1; }
   [ "$(id -u)" = 0 ] || { say "--disks needs root"; return 1; }
   for tool in mkfs.ext4 mount umount losetup perl fallocate truncate mountpoint df; do
-    command -v "$tool" >/dev/null 2>&1 || { say "--disks needs the program $tool (scripts/faults/install)"; return 1; }
+    command -v "$tool" >/dev/null 2>&1 || { say "--disks needs the program $tool ($here/faults/install)"; return 1; }
   done
   place=$(mktemp -d)
   mkdir "$place/disk"

@@ -6,7 +6,7 @@
 
 # The settings file is written once, whole, before the first process starts.
 load_settings() {
-  [ -f "$settings" ] || fail "no cluster in $dir (start one: scripts/cluster up --dir $dir)"
+  [ -f "$settings" ] || fail "no cluster in $dir (start one: ${scripts}cluster up --dir $dir)"
   local key value
   while IFS='=' read -r key value; do
     case "$key" in

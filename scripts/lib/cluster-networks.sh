@@ -24,7 +24,7 @@ networks_usable() {
   [ "$(uname -s)" = Linux ] || { say "--networks needs Linux"; return 1; }
   [ "$(id -u)" = 0 ] || { say "--networks needs root"; return 1; }
   for tool in ip tc iptables nsenter; do
-    command -v "$tool" >/dev/null 2>&1 || { say "--networks needs the program $tool (scripts/faults/install)"; return 1; }
+    command -v "$tool" >/dev/null 2>&1 || { say "--networks needs the program $tool ($here/faults/install)"; return 1; }
   done
   ip netns add "$space" 2>/dev/null || { say "this system does not permit network namespaces"; return 1; }
   nsenter --net="/run/netns/$space" iptables -A INPUT -m statistic --mode random --probability 0.5 -j DROP 2>/dev/null \

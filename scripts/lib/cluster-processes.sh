@@ -162,7 +162,7 @@ signal() { # name, process
 await_end() { # process
   local deadline=$((SECONDS + timeout))
   while is_running "$1"; do
-    [ $SECONDS -lt $deadline ] || { say "$1 did not stop within $timeout s (kill -9 it: scripts/cluster kill $1)"; return 1; }
+    [ $SECONDS -lt $deadline ] || { say "$1 did not stop within $timeout s (kill -9 it: ${scripts}cluster kill $1)"; return 1; }
     sleep 0.05
   done
 }

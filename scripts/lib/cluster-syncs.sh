@@ -11,7 +11,7 @@ make_syncs_library() { # file
 syncs_usable() {
   local place result=0
   [ "$(uname -s)" = Linux ] || { say "--syncs needs Linux"; return 1; }
-  command -v cc >/dev/null 2>&1 || { say "--syncs needs a C compiler, cc (scripts/faults/install)"; return 1; }
+  command -v cc >/dev/null 2>&1 || { say "--syncs needs a C compiler, cc ($here/faults/install)"; return 1; }
   place=$(mktemp -d)
   make_syncs_library "$place/syncs.so" 2>/dev/null || { say "the C compiler cannot build the fsync library; check that the libc headers are installed"; result=1; }
   rm -rf "$place"

@@ -1,5 +1,6 @@
 package io.ringkv.app;
 
+import io.ringkv.cli.Scripts;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.command.SabotageNames;
 import io.ringkv.lab.nemesis.Delivery;
@@ -43,7 +44,8 @@ public final class LabServerCommand extends ProcessCommand {
     @Option(
             names = "--delivery",
             paramLabel = "FILE",
-            description = "A file that controls how instructions are delivered; see deliver in scripts/cluster --help.")
+            description = "A file that controls how instructions are delivered; see deliver in "
+                    + Scripts.PREFIX_IN_HELP + "cluster --help.")
     private @Nullable Path delivery;
 
     @Override

@@ -3,6 +3,7 @@ package io.ringkv.cli.bench;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.LastList;
+import io.ringkv.cli.Scripts;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
@@ -97,7 +98,8 @@ public final class BenchCommand extends ClientCommand {
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Directory of the cluster (scripts/cluster), to measure the CPU time of its servers.")
+            description = "Directory of the cluster (" + Scripts.PREFIX_IN_HELP
+                    + "cluster), to measure the CPU time of its servers.")
     private @Nullable Path directory;
 
     @Option(

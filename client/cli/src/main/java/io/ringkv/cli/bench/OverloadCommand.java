@@ -3,6 +3,7 @@ package io.ringkv.cli.bench;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.LastList;
+import io.ringkv.cli.Scripts;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
@@ -98,8 +99,8 @@ public final class OverloadCommand extends ClientCommand {
     @Option(
             names = "--dir",
             paramLabel = "DIR",
-            description = "Directory of the cluster (scripts/cluster), to monitor the memory use of its servers "
-                    + "and detect exits.")
+            description = "Directory of the cluster (" + Scripts.PREFIX_IN_HELP
+                    + "cluster), to monitor the memory use of its servers " + "and detect exits.")
     private @Nullable Path directory;
 
     @Option(

@@ -1,5 +1,6 @@
 package io.ringkv.cli.doctor;
 
+import io.ringkv.cli.Scripts;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.LabelRanges;
 import io.ringkv.rpc.Disagreement;
@@ -50,7 +51,7 @@ final class AgreementChecks {
         List<String> away = view.away(shard);
         if (!away.isEmpty()) {
             return "Start " + String.join(", ", away)
-                    + " (ringkv server, or scripts/cluster start ID). Its replica may complete a majority, "
+                    + " (ringkv server, or " + Scripts.CLUSTER + " start ID). Its replica may complete a majority, "
                     + "and the manager then repairs the shard automatically.";
         }
         String other = disagreement.getPartiesList().stream()

@@ -1,5 +1,6 @@
 package io.ringkv.cli.doctor;
 
+import io.ringkv.cli.Scripts;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.LabelRanges;
@@ -79,14 +80,15 @@ final class ClusterChecks {
                     "managers",
                     evidence,
                     "Reads and writes continue, but replicas are not repaired or moved, and servers cannot join.",
-                    "Start managers until a majority is running, with ringkv manager or scripts/cluster start ID."));
+                    "Start managers until a majority is running, with ringkv manager or " + Scripts.CLUSTER
+                            + " start ID."));
         } else if (reachable < managers.size()) {
             int further = view.status().getManagerLossesSurvived();
             found.add(DoctorFinding.warning(
                     "managers",
                     evidence,
                     "The manager group can tolerate " + further + " more " + (further == 1 ? "failure." : "failures."),
-                    "Start the missing managers with ringkv manager or scripts/cluster start ID. To replace"
+                    "Start the missing managers with ringkv manager or " + Scripts.CLUSTER + " start ID. To replace"
                             + " one, run ringkv manager add ID."));
         } else {
             found.add(DoctorFinding.ok("managers", evidence));
@@ -113,7 +115,8 @@ final class ClusterChecks {
                     "the shards are not placed: " + view.servers().size() + " of "
                             + view.status().getExpectedServers() + " expected servers have joined",
                     "Nothing can be read or written.",
-                    "Start the remaining servers with ringkv server --join HOST:PORT or scripts/cluster start ID."));
+                    "Start the remaining servers with ringkv server --join HOST:PORT or " + Scripts.CLUSTER
+                            + " start ID."));
         } else if (leaderless.isEmpty()) {
             found.add(DoctorFinding.ok("leaders", "each of " + view.shards().size() + " shards has a leader"));
         } else {

@@ -3,6 +3,7 @@ package io.ringkv.cli.transfer;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.OutputFailure;
+import io.ringkv.cli.Scripts;
 import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Parameters;
         footer = {
             "",
             "Examples:",
-            "  scripts/sample-data | ringkv import -",
+            "  " + Scripts.PREFIX_IN_HELP + "sample-data | ringkv import -",
             "  ringkv import users.tsv --parallel 1000",
             "  ringkv import users.csv --key-column id --value-column email --dry-run",
             "  etcdctl get --prefix user/ -w json | ringkv import -"

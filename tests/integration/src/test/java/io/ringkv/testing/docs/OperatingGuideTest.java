@@ -26,6 +26,7 @@ final class OperatingGuideTest {
             "README.md",
             "docs/cli.md",
             "docs/deploying.md",
+            "docs/packages.md",
             "docs/shell.md",
             "docs/sizing.md",
             "docs/import-export.md",

@@ -1,5 +1,6 @@
 package io.ringkv.lab.command;
 
+import io.ringkv.cli.Scripts;
 import io.ringkv.cli.bench.MemberProcess;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -88,7 +89,8 @@ final class ClusterDirectory {
         if (number("PER_JVM") > 1) {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
-                    "Faults need a cluster with one process per server. Create it with scripts/cluster up --per-jvm 1");
+                    "Faults need a cluster with one process per server. Create it with " + Scripts.CLUSTER
+                            + " up --per-jvm 1");
         }
         List<String> servers = running("s");
         List<String> managers = running("m");

@@ -3,6 +3,7 @@ package io.ringkv.lab.command;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.LastList;
 import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.Scripts;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
@@ -119,7 +120,7 @@ public final class LabRunCommand extends RingKvTask {
     @Option(
             names = "--cluster",
             paramLabel = "DIR",
-            description = "Directory of a running cluster created by scripts/cluster.")
+            description = "Directory of a running cluster created by " + Scripts.PREFIX_IN_HELP + "cluster.")
     private @Nullable Path cluster;
 
     @Option(

@@ -75,7 +75,7 @@ final class TemporaryCluster {
         if (script == null || !Files.isExecutable(script)) {
             throw new RingKvException(
                     ErrorCode.NOT_FOUND,
-                    "The script bin/cluster was not found next to the libraries; start the lab with scripts/ringkv");
+                    "The script bin/cluster was not found next to the libraries; start the lab with the ringkv launcher");
         }
         return script;
     }
