@@ -67,6 +67,14 @@ final class DebianPackageIT {
     }
 
     @Test
+    void bashLoadsTheCompletion() throws Exception {
+        Finished finished =
+                installed.run(". ../root/usr/share/bash-completion/completions/ringkv && complete -p ringkv", Map.of());
+
+        assertThat(finished.exitCode()).as(finished.output()).isZero();
+    }
+
+    @Test
     void eachUnitStartsItsProcessWithThePackagedConfigurationAndChangesNoInstalledFile() throws Exception {
         Map<Path, FileTime> before = installed.changeTimes();
         for (String kind : List.of("server", "manager")) {
