@@ -1,5 +1,5 @@
-/** The metrics of a server or manager, and their Prometheus text format. See docs/monitoring.md. */
+/** The HTTP routes of the web console and of the metrics. See docs/monitoring.md. */
 @NullMarked
-package io.ringkv.metrics;
+package io.ringkv.gateway.console;
 
 import org.jspecify.annotations.NullMarked;
