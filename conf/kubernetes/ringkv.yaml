@@ -60,6 +60,7 @@ spec:
             - --label=$(POD)
             - --listen-host=0.0.0.0
             - --advertise-host=$(POD).ringkv-manager.$(NAMESPACE).svc
+            - --http-allowed-hosts=*.svc,*.svc.cluster.local
           env:
             - name: POD
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -160,6 +161,7 @@ spec:
             - --label=$(POD)
             - --listen-host=0.0.0.0
             - --advertise-host=$(POD).ringkv-server.$(NAMESPACE).svc
+            - --http-allowed-hosts=*.svc,*.svc.cluster.local
             - --join=ringkv-manager-0.ringkv-manager.$(NAMESPACE).svc:8400,ringkv-manager-1.ringkv-manager.$(NAMESPACE).svc:8400,ringkv-manager-2.ringkv-manager.$(NAMESPACE).svc:8400
           env:
             - name: POD

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import picocli.CommandLine;
 
 /** No test runs the manifest, so this one keeps its arguments in step with the command line. */
 final class KubernetesManifestTest {
@@ -17,16 +18,27 @@ final class KubernetesManifestTest {
 
     @Test
     void theCommandLineAcceptsTheArgumentsOfEachContainer() throws IOException {
-        List<String> commands = ARGUMENTS
+        assertThat(containers()).map(CommandLine::getCommandName).containsExactly("manager", "server", "bootstrap");
+    }
+
+    /** The HTTP port refuses unknown host names, and a pod advertises only one of its names. */
+    @Test
+    void managersAndServersAnswerToTheNamesOfServicesAndPods() throws IOException {
+        assertThat(containers().subList(0, 2))
+                .map(command -> command.getParseResult().matchedOption("--http-allowed-hosts"))
+                .allSatisfy(option ->
+                        assertThat(option.originalStringValues()).containsExactly("*.svc,*.svc.cluster.local"));
+    }
+
+    private static List<CommandLine> containers() throws IOException {
+        return ARGUMENTS
                 .matcher(Files.readString(SourceTree.path("conf/kubernetes/ringkv.yaml")))
                 .results()
                 .map(list -> list.group(1).replaceAll("(?m)^ +- ", "").split("\n"))
                 .map(words -> Main.commandLine(CliContext.ofProcess())
                         .parseArgs(words)
                         .asCommandLineList())
-                .map(path -> path.get(path.size() - 1).getCommandName())
+                .map(path -> path.get(path.size() - 1))
                 .toList();
-
-        assertThat(commands).containsExactly("manager", "server", "bootstrap");
     }
 }
