@@ -91,7 +91,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A replica on {{ $labels.instance }}, or one that follows it, is {{ $value }} entries behind."
-          description: "Run `ringkv doctor`."
+          description: "Run `ringkv handoff`."
 
       - alert: RingKvOperationsStuck
         expr: |
