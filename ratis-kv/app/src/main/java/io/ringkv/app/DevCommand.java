@@ -4,6 +4,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.shell.Connection;
 import io.ringkv.cli.shell.Shell;
+import io.ringkv.cli.shell.Syntax;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -85,12 +86,12 @@ public final class DevCommand extends RingKvTask {
                     new Connection(context().connector(), client, cluster.client(), CONNECT_TIMEOUT)) {
                 Shell shell = new Shell(context(), connection, List.of());
                 if (commands != null) {
-                    return shell.run(commands);
+                    return shell.run(commands, Syntax.DEV_SCRIPT);
                 }
                 console.say("Cluster of " + servers + " servers and " + managers
                         + " managers is ready. To use it from another terminal, run");
                 console.say("  export RINGKV_ENDPOINTS=" + cluster.endpoints());
-                return shell.runInput(console, true);
+                return shell.runInput(console, Syntax.DEV_SCRIPT);
             }
         }
     }

@@ -58,9 +58,9 @@ final class Interpreter {
     }
 
     /** Runs commands until one fails, since later ones may depend on it, and returns its exit code. */
-    int run(String text, boolean semicolons) {
+    int run(String text, Syntax syntax) {
         try {
-            for (Call call : LineParser.parse(text, semicolons, model())) {
+            for (Call call : LineParser.parse(text, syntax, model())) {
                 int exitCode = cancelled ? ExitCode.INTERRUPTED.value() : run(call);
                 if (exitCode != 0 || hasQuit) {
                     return exitCode;
@@ -85,7 +85,7 @@ final class Interpreter {
 
     /** Runs a {@code ringkv} command, whose name may have several words. */
     int execute(String name, List<String> arguments) {
-        Call named = LineParser.parse(name, false, model()).get(0);
+        Call named = LineParser.parse(name, Syntax.LINES, model()).get(0);
         return execute(new Call(named.spec(), named.path(), arguments));
     }
 

@@ -11,7 +11,7 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Splits typed text into commands and their arguments. Unlike a Unix shell, it changes nothing in a word except the
- * quotes around the whole of it; docs/shell.md#what-you-type-is-what-is-stored has the rules. Used once.
+ * quotes around the whole of it, unless the syntax is {@link Syntax#DEV_SCRIPT}; docs/shell.md has the rules. Used once.
  */
 final class LineParser {
     /**
@@ -22,28 +22,30 @@ final class LineParser {
      */
     record Call(CommandSpec spec, List<String> path, List<String> arguments) {}
 
+    /** The characters that a backslash escapes in a script for {@code dev}. */
+    private static final String ESCAPED = " \t\n\"';\\";
+
     private final String text;
-    private final boolean semicolons;
+    private final Syntax syntax;
     private final CommandSpec root;
     private int position;
 
     /** After one unbalanced bracket, no further ones are matched, so that parsing takes linear time. */
     private boolean matchesBrackets = true;
 
-    private LineParser(String text, boolean semicolons, CommandSpec root) {
+    private LineParser(String text, Syntax syntax, CommandSpec root) {
         this.text = text;
-        this.semicolons = semicolons;
+        this.syntax = syntax;
         this.root = root;
     }
 
     /**
      * Returns the commands of one or more lines.
      *
-     * @param semicolons whether semicolons separate commands, as line ends do
      * @throws RingKvException INPUT_MALFORMED if a quote is not closed
      */
-    static List<Call> parse(String text, boolean semicolons, CommandSpec root) {
-        LineParser parser = new LineParser(text, semicolons, root);
+    static List<Call> parse(String text, Syntax syntax, CommandSpec root) {
+        LineParser parser = new LineParser(text, syntax, root);
         List<Call> calls = new ArrayList<>();
         for (; parser.position < text.length(); parser.position++) {
             if (parser.hasWord() && text.charAt(parser.position) == '#') {
@@ -68,7 +70,7 @@ final class LineParser {
             CommandLine below = spec.subcommands().get(peek());
             if (below != null) {
                 spec = below.getCommandSpec();
-                path.add(word(true));
+                path.add(word());
             } else if (path.isEmpty() && nextOption(root) != null) {
                 readOption(root, arguments);
             } else {
@@ -79,7 +81,7 @@ final class LineParser {
             readPut(spec, arguments);
         }
         while (hasWord()) {
-            arguments.add(word(true));
+            arguments.add(word());
         }
         return new Call(spec, path, arguments);
     }
@@ -96,7 +98,7 @@ final class LineParser {
                     && (nextOption(put) != null || (operands.size() != 1 && peek().matches("-+[a-zA-Z].*")))) {
                 readOption(put, arguments);
             } else {
-                operands.add(operands.size() == 1 ? value(optionsEnded ? null : put) : word(true));
+                operands.add(operands.size() == 1 ? value(optionsEnded ? null : put) : word());
             }
         }
         arguments.add("--");
@@ -106,28 +108,31 @@ final class LineParser {
     /** Reads one word if an option of the command or nothing follows it, and otherwise the rest of the command. */
     private String value(@Nullable CommandSpec put) {
         int start = position;
-        String first = word(true);
+        String first = word();
         if (!hasWord() || (put != null && nextOption(put) != null)) {
             return first;
         }
-        int end = position;
+        position = start;
+        int end = start;
         while (hasWord()) {
-            String unused = word(false);
+            String unused = typedWord(false);
             end = position;
         }
         return text.substring(start, end);
     }
 
     private @Nullable OptionSpec nextOption(CommandSpec spec) {
-        return spec.optionsMap().get(peek().split("=", 2)[0]);
+        String name = peek().split("=", 2)[0];
+        boolean attached = syntax == Syntax.DEV_SCRIPT && name.matches("-[a-z].+"); // such as -ojson
+        return spec.optionsMap().get(attached ? name.substring(0, 2) : name);
     }
 
     private void readOption(CommandSpec spec, List<String> arguments) {
-        OptionSpec option = nextOption(spec);
-        String name = word(true);
+        String name = word();
         arguments.add(name);
-        if (option != null && option.arity().min() > 0 && !name.contains("=") && hasWord()) {
-            arguments.add(word(true));
+        OptionSpec option = spec.optionsMap().get(name);
+        if (option != null && option.arity().min() > 0 && hasWord()) {
+            arguments.add(word());
         }
     }
 
@@ -144,7 +149,40 @@ final class LineParser {
         return text.substring(position, wordEnd(position));
     }
 
-    private String word(boolean quotesMustClose) {
+    private String word() {
+        String word = syntax == Syntax.DEV_SCRIPT ? unixWord() : null;
+        return word != null ? word : typedWord(true);
+    }
+
+    /**
+     * Reads a word as a Unix shell does, but keeps JSON, and backslashes before characters that need no escape. Reads
+     * nothing and returns null if a quote is not closed.
+     */
+    private @Nullable String unixWord() {
+        boolean isJson = peek().matches("(?s)[\\[{][^\"\\\\]*+(\".*)?");
+        int i = isJson ? closingBracket(position) : position;
+        StringBuilder word = new StringBuilder(text.substring(position, i));
+        char quote = 0;
+        for (; i < text.length() && (quote != 0 || !(isBlank(text.charAt(i)) || endsCommand(i))); i++) {
+            char c = text.charAt(i);
+            if (c == '\\' && quote != '\'' && i + 1 < text.length() && ESCAPED.indexOf(text.charAt(i + 1)) >= 0) {
+                word.append(text.charAt(++i));
+            } else if (quote == 0 && (c == '"' || c == '\'')) {
+                quote = c;
+            } else if (quote != 0 && c == quote) {
+                quote = 0;
+            } else {
+                word.append(c);
+            }
+        }
+        if (quote != 0) {
+            return null;
+        }
+        position = i;
+        return word.toString();
+    }
+
+    private String typedWord(boolean quotesMustClose) {
         int start = position;
         char first = text.charAt(start);
         if (first == '"' || first == '\'') {
@@ -206,7 +244,7 @@ final class LineParser {
         if (index >= text.length() || text.charAt(index) == '\n') {
             return true;
         }
-        if (!semicolons || text.charAt(index) != ';') {
+        if (syntax == Syntax.LINES || text.charAt(index) != ';') {
             return false;
         }
         int end = index + 1;

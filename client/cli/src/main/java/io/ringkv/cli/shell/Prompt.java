@@ -102,7 +102,7 @@ final class Prompt {
         Thread command = new Thread(
                 () -> {
                     try {
-                        int unusedExitCode = current.run(line, false);
+                        int unusedExitCode = current.run(line, Syntax.LINES);
                     } finally {
                         hasEnded.set(true);
                         over.countDown();

@@ -30,19 +30,19 @@ public final class Shell {
         this.defaults = List.copyOf(defaults);
     }
 
-    /** Runs semicolon-separated commands until one fails, and returns its exit code. They may read standard input. */
-    public int run(String commands) {
-        return new Interpreter(context, connection, defaults, true).run(commands, true);
+    /** Runs commands until one fails, and returns its exit code. They may read standard input. */
+    public int run(String commands, Syntax syntax) {
+        return new Interpreter(context, connection, defaults, true).run(commands, syntax);
     }
 
     /**
      * Opens the prompt on a terminal. Otherwise runs standard input as a script until a command fails.
      *
-     * @param semicolons whether semicolons separate the commands of a script
+     * @param syntax that of a script
      */
-    public int runInput(Console console, boolean semicolons) throws IOException, InterruptedException {
+    public int runInput(Console console, Syntax syntax) throws IOException, InterruptedException {
         if (!context.inTerminal() || !context.outTerminal()) {
-            return runScript(console, semicolons);
+            return runScript(console, syntax);
         }
         try (Terminal terminal = TerminalBuilder.builder()
                 .system(true)
@@ -62,7 +62,7 @@ public final class Shell {
         return new Interpreter(context, connection, defaults, false);
     }
 
-    private int runScript(Console console, boolean semicolons) throws IOException {
+    private int runScript(Console console, Syntax syntax) throws IOException {
         Reader in = new BufferedReader(new InputStreamReader(context.in(), StandardCharsets.UTF_8));
         Interpreter interpreter = interpreter();
         for (long number = 1; !interpreter.hasQuit(); number++) {
@@ -70,7 +70,7 @@ public final class Shell {
             if (line == null) {
                 break;
             }
-            int exitCode = interpreter.run(line, semicolons);
+            int exitCode = interpreter.run(line, syntax);
             if (exitCode != 0) {
                 if (!console.json()) {
                     console.say("The script stopped at line " + number + ".");

@@ -43,7 +43,7 @@ public final class ShellCommand extends ClientCommand {
     protected int run(RingKvClient client, Console console) throws IOException, InterruptedException {
         try (Connection connection = new Connection(context().connector(), clientOptions(), client, timeout())) {
             Shell shell = new Shell(context(), connection, inherited());
-            return commands == null ? shell.runInput(console, false) : shell.run(commands);
+            return commands == null ? shell.runInput(console, Syntax.LINES) : shell.run(commands, Syntax.SEMICOLONS);
         }
     }
 
