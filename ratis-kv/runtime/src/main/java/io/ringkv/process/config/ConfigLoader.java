@@ -146,7 +146,8 @@ public final class ConfigLoader {
     /**
      * The configuration of everything added so far. Values that another one wins over are not checked.
      *
-     * @throws RingKvException {@code INVALID_CONFIG_VALUE}, naming key, value, origin and expected form
+     * @throws RingKvException {@code INVALID_CONFIG_VALUE}, or the code of a bad name or address, naming key, value,
+     *     origin and expected form
      */
     public Config load() {
         Map<String, Config.Entry<?>> entries = new HashMap<>();
@@ -169,7 +170,9 @@ public final class ConfigLoader {
             }
             return new Config.Entry<>(setting, value, given.origin());
         } catch (IllegalArgumentException e) {
-            throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
+            // Scripts rely on the exit codes that a bad name and a bad address have everywhere else.
+            ErrorCode code = e.getCause() instanceof RingKvException own ? own.code() : ErrorCode.INVALID_CONFIG_VALUE;
+            throw RingKvException.builder(code)
                     .sentence(setting.key() + " cannot be \"" + given.text() + "\" (from " + given.origin() + ")")
                     .reason(String.valueOf(e.getMessage()))
                     .advice("Expected: " + setting.type().expected())

@@ -158,6 +158,18 @@ class ConfigLoaderTest {
     }
 
     @Test
+    void aBadNameOrAddressKeepsItsOwnErrorCode() throws IOException {
+        Settings settings = Settings.of(
+                Setting.of("zone", SettingTypes.name(), "", "Failure domain."),
+                Setting.of("join", SettingTypes.listOf(SettingTypes.address()), List.of(), "Known managers."));
+        Path zone = yaml("zone: rack 1\n");
+        Path join = yaml("join: db1\n");
+
+        refused(() -> new ConfigLoader(settings).file(zone).load(), ErrorCode.INVALID_ARGUMENT, "zone", "line 1");
+        refused(() -> new ConfigLoader(settings).file(join).load(), ErrorCode.ADDRESS_INVALID, "join", "line 1");
+    }
+
+    @Test
     void aGroupMayBeEmptyButMustExist() throws IOException {
         Path empty = yaml("raft:\n  # election-timeout: 2s\nlabel: a\n");
         Path unknown = yaml("rafd:\n");
