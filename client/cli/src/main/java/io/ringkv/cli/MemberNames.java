@@ -76,7 +76,8 @@ public final class MemberNames {
                     .build();
         }
         if (!present.isEmpty()) {
-            return present.get(0).label;
+            Member member = present.get(0);
+            return member.label.isEmpty() ? member.id : member.label;
         }
         // The label of a removed server may belong to another one by now.
         return found.isEmpty() ? name : found.get(0).id;

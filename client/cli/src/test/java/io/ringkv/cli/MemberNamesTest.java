@@ -79,6 +79,17 @@ final class MemberNamesTest {
         assertThat(client.changes.get(1).getAddManager().getManager()).isEqualTo("127.0.0.1:8410");
     }
 
+    @Test
+    void aMemberWithoutALabelIsNamedByItsId() {
+        client.status = ClusterStatus.newBuilder()
+                .addServers(server(7, "", "127.0.0.7", 7470, ServerState.SERVER_STATE_ACTIVE))
+                .build();
+
+        CommandRun.of(client, "server", "remove", "127.0.0.7:7470");
+
+        assertThat(client.changes.get(0).getRemoveServer().getServer()).isEqualTo(new ServerId(7).toString());
+    }
+
     private static ServerStatus.Builder server(long id, String label, String host, int port, ServerState state) {
         return ServerStatus.newBuilder()
                 .setServer(ServerRecord.newBuilder()
