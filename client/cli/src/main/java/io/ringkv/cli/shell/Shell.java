@@ -22,6 +22,7 @@ public final class Shell {
     private final CliContext context;
     private final Connection connection;
     private final List<String> defaults;
+    private boolean afterCarriageReturn;
 
     /** @param defaults options, such as {@code --output=json}, for every command that has them */
     public Shell(CliContext context, Connection connection, List<String> defaults) {
@@ -81,13 +82,14 @@ public final class Shell {
         return 0;
     }
 
-    private static @Nullable String readLine(Reader in, long number) throws IOException {
+    /** Lines end in LF, CRLF or CR. */
+    private @Nullable String readLine(Reader in, long number) throws IOException {
         StringBuilder line = new StringBuilder();
         int c = in.read();
-        if (number == 1 && c == '\uFEFF') {
+        if ((number == 1 && c == '\uFEFF') || (afterCarriageReturn && c == '\n')) {
             c = in.read();
         }
-        for (; c >= 0 && c != '\n'; c = in.read()) {
+        for (; c >= 0 && c != '\n' && c != '\r'; c = in.read()) {
             if (line.append((char) c).length() > LINE_CHARS_MAX) {
                 throw RingKvException.builder(ErrorCode.INPUT_MALFORMED)
                         .sentence("Line " + number + " is longer than " + LINE_CHARS_MAX + " characters")
@@ -95,6 +97,7 @@ public final class Shell {
                         .build();
             }
         }
+        afterCarriageReturn = c == '\r';
         return c < 0 && line.isEmpty() ? null : line.toString();
     }
 }

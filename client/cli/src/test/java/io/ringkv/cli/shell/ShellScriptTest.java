@@ -108,6 +108,15 @@ final class ShellScriptTest {
         assertThat(stored(FIRST)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"\n", "\r\n", "\r"})
+    void eachKindOfLineEndEndsOneLine(String end) {
+        CommandRun run = shell(String.join(end, "put a 1", "", "put b 2", "get missing"));
+
+        assertThat(run.err()).contains("line 4");
+        assertThat(stored(FIRST)).isEqualTo(Map.of("a", "1", "b", "2"));
+    }
+
     @Test
     void stopsAtTheFirstFailureWithItsExitCode() {
         CommandRun script = shell("put a 1\nget missing\nput b 2\n");
