@@ -33,7 +33,8 @@ final class ManagerGroup implements AutoCloseable {
     /** Keeps other processes from taking a port while its manager is stopped. */
     private static final AtomicInteger NEXT_PORT = new AtomicInteger(Integer.getInteger("test.first-port", 20_000));
 
-    private static final int PORTS = 3;
+    /** The fourth is the default HTTP port. */
+    private static final int PORTS = 4;
 
     private final Path directory;
     private final int initialMembers;
