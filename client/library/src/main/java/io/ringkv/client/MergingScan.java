@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.ringkv.client.connection.ClientLoop;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.PendingOperation;
@@ -70,6 +71,9 @@ final class MergingScan implements ScanCursor {
     /** Requests of the current plan that are in flight. */
     private int fetches;
 
+    /** Cancelled when its page ends, because it would keep the buffers of a finished scan in memory. */
+    private ClientLoop.Timer planTimeout = () -> {};
+
     private Deadline pageDeadline;
     private @Nullable RingKvException lastFailedPlan;
 
@@ -103,11 +107,11 @@ final class MergingScan implements ScanCursor {
         } else if (planned) {
             fill();
         } else {
+            planTimeout = core.loop().after(request.timeout().toNanos(), () -> failIfUnplanned(future));
             if (!planning) {
                 planning = true;
                 core.whenMapKnown(end, this::plan);
             }
-            core.loop().after(request.timeout().toNanos(), () -> failIfUnplanned(future));
         }
     }
 
@@ -192,6 +196,7 @@ final class MergingScan implements ScanCursor {
         if (future == null) {
             return;
         }
+        planTimeout.cancel();
         pending = null;
         pageBytes = 0;
         lastFailedPlan = null;
@@ -206,6 +211,7 @@ final class MergingScan implements ScanCursor {
         end.complete(null);
         failure = reason;
         shards.clear();
+        planTimeout.cancel();
         CompletableFuture<ScanPage> future = pending;
         pending = null;
         asked.set(false);
