@@ -18,6 +18,7 @@ final class FrontendMetricsTest {
         metrics.answered(OperationType.OPERATION_TYPE_GET, ErrorFamily.NOT_FOUND, 1);
         metrics.answered(OperationType.OPERATION_TYPE_SCAN, ErrorFamily.OK, 1);
         metrics.answered(OperationType.OPERATION_TYPE_PUT, ErrorFamily.OK, 200_000);
+        metrics.answered(OperationType.OPERATION_TYPE_IDEMPOTENT, ErrorFamily.OK, 200_000);
         metrics.answered(OperationType.OPERATION_TYPE_PUT, ErrorFamily.NOT_LEADER, 1);
         metrics.answered(OperationType.OPERATION_TYPE_PUT, ErrorFamily.OVERLOADED, 1);
         metrics.answered(OperationType.OPERATION_TYPE_CLOSE, ErrorFamily.OK, 1);
@@ -25,7 +26,7 @@ final class FrontendMetricsTest {
         Traffic traffic = metrics.traffic().build();
 
         assertThat(traffic.getReadsList()).hasSize(17).startsWith(2L, 0L);
-        assertThat(traffic.getWritesList()).startsWith(0L, 1L, 0L);
+        assertThat(traffic.getWritesList()).startsWith(0L, 2L, 0L);
         assertThat(traffic.getFailed()).isEqualTo(1);
     }
 
