@@ -10,8 +10,6 @@ import io.netty.channel.socket.DuplexChannel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -41,11 +39,15 @@ public final class Connection extends ChannelInboundHandlerAdapter {
     private final ScheduledFuture<?> ticks;
     private ByteBuf input = Unpooled.EMPTY_BUFFER;
 
+    /** Replies that wait for the current write. A write for each would take far more memory than a small reply has. */
+    private ByteBuf output = Unpooled.EMPTY_BUFFER;
+
     /** What the protocol has consumed of a request that is not complete. */
     private long partialBytes;
 
     private long chargedInputBytes;
     private long unwrittenBytes;
+    private boolean isWriting;
     private boolean isScheduled;
     private boolean inputEnded;
     private boolean awaitsInput = true;
@@ -127,6 +129,8 @@ public final class Connection extends ChannelInboundHandlerAdapter {
         closing = true;
         pipeline.close();
         chargeInput();
+        account.add(-output.readableBytes());
+        output = Unpooled.EMPTY_BUFFER;
         account.close();
     }
 
@@ -210,27 +214,24 @@ public final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void write() {
-        List<byte[]> replies = new ArrayList<>();
         for (byte[] reply = pipeline.poll(); reply != null; reply = pipeline.poll()) {
-            replies.add(reply);
+            output = output.isReadable() ? output.discardSomeReadBytes() : Unpooled.buffer(reply.length);
+            output.writeBytes(reply);
+            unwrittenBytes += reply.length;
+            account.add(reply.length);
         }
-        if (replies.isEmpty()) {
-            return;
-        }
-        ByteBuf all = Unpooled.wrappedBuffer(replies.toArray(byte[][]::new));
-        unwrittenBytes += all.readableBytes();
-        account.add(all.readableBytes());
         // In pieces, so that a client that takes a large reply slowly is seen to make progress.
-        while (all.isReadable()) {
-            int size = Math.min(WRITE_BYTES, all.readableBytes());
-            ByteBuf piece = channel.alloc().ioBuffer(size).writeBytes(all, size);
-            var unused = channel.write(piece).addListener(written -> wrote(size));
+        while (!isWriting && output.isReadable()) {
+            int size = Math.min(WRITE_BYTES, output.readableBytes());
+            ByteBuf piece = channel.alloc().ioBuffer(size).writeBytes(output, size);
+            output = output.isReadable() ? output : Unpooled.EMPTY_BUFFER;
+            isWriting = true;
+            var unused = channel.writeAndFlush(piece).addListener(written -> wrote(size));
         }
-        all.release();
-        channel.flush();
     }
 
     private void wrote(int bytes) {
+        isWriting = false;
         unwrittenBytes -= bytes;
         account.add(-bytes);
         writeSeconds = 0;

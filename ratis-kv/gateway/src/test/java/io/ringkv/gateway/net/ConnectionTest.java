@@ -122,6 +122,28 @@ class ConnectionTest {
         assertThat(started).containsExactly("a1");
         connection.after(Connection.STALL_SECONDS + 1);
         assertThat(connection.isOpen()).isFalse();
+        connection.takeReplies(true);
+        connection.received();
+        assertThat(memory.usedBytes()).isZero();
+    }
+
+    @Test
+    void repliesThatAClientDoesNotTakeShareOneBuffer() {
+        TestConnection connection = connect(128);
+        connection.takeReplies(false);
+        StringBuilder sent = new StringBuilder();
+        StringBuilder received = new StringBuilder();
+        for (int i = 0; i < 100; i++) {
+            connection.send("a1");
+            String reply = i == 50 ? "x".repeat(MIB) : i + ",";
+            sent.append(reply);
+            received.append(answer(connection, "a1", reply));
+        }
+        assertThat(connection.pendingWrites()).isEqualTo(1);
+
+        connection.takeReplies(true);
+        assertThat(received.append(connection.received())).hasToString(sent.toString());
+        assertThat(memory.usedBytes()).isZero();
     }
 
     @Test

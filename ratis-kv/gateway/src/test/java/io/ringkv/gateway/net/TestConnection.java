@@ -83,6 +83,10 @@ public final class TestConnection {
         takesReplies = takes;
     }
 
+    int pendingWrites() {
+        return untaken.size();
+    }
+
     boolean isReading() {
         return channel.config().isAutoRead();
     }
