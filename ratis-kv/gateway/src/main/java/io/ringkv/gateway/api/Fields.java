@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 final class Fields {
     private static final Pattern WHOLE_NUMBER = Pattern.compile("[-+]?[0-9]{1,19}");
 
+    /** Null often stands for a missing key or a failed computation. Ignoring it here would make a different write. */
+    private static final Set<String> NEVER_NULL = Set.of("ifRevision", "ifValue", "delta");
+
     private final String kind;
     private final Map<?, ?> left;
     private final Set<String> known = new TreeSet<>();
@@ -43,6 +46,9 @@ final class Fields {
     @Nullable
     Object take(String name) {
         known.add(name);
+        if (NEVER_NULL.contains(name) && left.containsKey(name) && left.get(name) == null) {
+            throw invalid(name, "must not be null");
+        }
         return left.remove(name);
     }
 

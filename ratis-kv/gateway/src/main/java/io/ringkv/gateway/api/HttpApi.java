@@ -46,7 +46,7 @@ public final class HttpApi {
         routes.add("POST", "/v1/increment/{key}", http::increment);
         routes.add("POST", "/v1/batch", http::batch);
         routes.add("GET", "/v1/scan", http::scan);
-        routes.add("GET", "/v1/status", request -> http.api.status().thenApply(HttpApi::ok));
+        routes.add("GET", "/v1/status", http::status);
         routes.get("/openapi.json", request -> Response.of(200, "application/json", openApi()));
     }
 
@@ -148,6 +148,11 @@ public final class HttpApi {
         ScanRequest scan = JsonApi.scanOf(query);
         query.end();
         return api.scan(scan, request.memory()).thenApply(HttpApi::ok);
+    }
+
+    private CompletableFuture<Response> status(Request request) {
+        Fields.ofQuery(request).end();
+        return api.status().thenApply(HttpApi::ok);
     }
 
     private static void refuseConditions(Request request) {

@@ -122,17 +122,17 @@ public final class Json {
     }
 
     /**
-     * Reads one JSON object in UTF-8. Fields that are null are left out, and whole numbers become {@link BigInteger}.
+     * Reads one JSON object in UTF-8. Whole numbers become {@link BigInteger}.
      *
      * @throws RingKvException INPUT_MALFORMED
      */
-    public static Map<String, Object> parse(Bytes utf8) {
+    public static Map<String, @Nullable Object> parse(Bytes utf8) {
         String text = utf8.asUtf8().orElseThrow(() -> malformed("is not valid UTF-8"));
         try (JsonParser json = FACTORY.createParser(text.startsWith("\uFEFF") ? text.substring(1) : text)) {
             if (json.nextToken() != JsonToken.START_OBJECT) {
                 throw malformed("is not an object");
             }
-            Map<String, Object> object = new Json().readObject(json, 1);
+            Map<String, @Nullable Object> object = new Json().readObject(json, 1);
             if (json.nextToken() != null) {
                 throw malformed("continues after the object");
             }
@@ -148,15 +148,12 @@ public final class Json {
         }
     }
 
-    private Map<String, Object> readObject(JsonParser json, int depth) throws IOException {
-        Map<String, Object> object = new LinkedHashMap<>();
+    private Map<String, @Nullable Object> readObject(JsonParser json, int depth) throws IOException {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
         while (json.nextToken() != JsonToken.END_OBJECT) {
             String name = json.currentName();
             json.nextToken();
-            Object value = read(json, depth + 1);
-            if (value != null) {
-                object.put(name, value);
-            }
+            object.put(name, read(json, depth + 1));
         }
         return object;
     }

@@ -122,10 +122,19 @@ class HttpProtocolTest {
             /v1/batch        | {"operations":[{"op":"put","key":"a"}]} | value is missing
             /v1/batch        | {"operations":[{"op":"delete","key":"a","ifRevison":1}]} | 'ifRevison' is unknown
             /v1/batch        | {"operations":[{"op":"delete","key":"\\ud800"}]} | surrogate
+            /v1/batch        | {"operations":[{"op":"delete","key":"a","ifValue":null}]} | ifValue must not be null
+            /v1/batch        | {"operations":[{"op":"delete","key":"a","ifRevision":null}]} | ifRevision must not be null
+            /v1/increment/a  | {"delta":null}           | delta must not be null
             """)
     void namesTheMistakeAndKeepsTheConnection(String path, String body, String cause) {
         assertThat(connection.send(post(path, body))).startsWith("HTTP/1.1 400").contains(cause);
         assertThat(connection.isOpen()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/v1/kv/a", "/v1/scan", "/v1/status"})
+    void refusesAnUnknownParameterOfARead(String path) {
+        assertThat(connection.send("GET " + path + "?x=1 HTTP/1.1\r\n\r\n")).contains("parameter 'x' is unknown");
     }
 
     private static String post(String path, String body) {
