@@ -21,11 +21,13 @@ import io.ringkv.raft.workaround.RaftPort;
 import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.raft.workaround.RaftWatchdog;
 import io.ringkv.raft.workaround.RatisVersion;
+import io.ringkv.raft.workaround.TruncatedConfigurations;
 import io.ringkv.rpc.support.HostWatch;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
@@ -33,6 +35,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import org.apache.ratis.conf.RaftProperties;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.RaftClientReply;
@@ -376,6 +379,14 @@ public final class RaftNode implements AutoCloseable {
             return division != null
                     && division.ratis().getRaftConf().getLogEntryIndex() > entry.getIndex()
                     && division.ratis().getRaftLog().contains(entry);
+        }
+
+        @Override
+        public void onAppended(List<LogEntryProto> entries) {
+            RaftDivision division = division(group);
+            if (division != null) {
+                TruncatedConfigurations.restore(division.ratis(), entries);
+            }
         }
 
         @Override

@@ -9,7 +9,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.common.id.GroupId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -22,15 +24,23 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionReplyProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
+import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.apache.ratis.thirdparty.io.grpc.CallOptions;
+import org.apache.ratis.thirdparty.io.grpc.ClientCall;
+import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
+import org.apache.ratis.thirdparty.io.grpc.Metadata;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.apache.ratis.util.CodeInjectionForTesting;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -59,14 +69,18 @@ class FollowerLogIT {
         CodeInjectionForTesting.remove("RaftServerImpl.startLeaderElection");
     }
 
+    private RaftRpcRequestProto.Builder from(long leader) {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(RaftIds.peer(leader).toByteString())
+                .setReplyId(RaftIds.peer(1).toByteString())
+                .setRaftGroupId(
+                        RaftGroupIdProto.newBuilder().setId(RaftIds.group(group).toByteString()));
+    }
+
     /** Number 2 leads, says this test: it sends one entry, which follows the last if there is one. */
     private AppendEntriesReplyProto append(RaftDivision follower, long term, long index) throws IOException {
         AppendEntriesRequestProto.Builder request = AppendEntriesRequestProto.newBuilder()
-                .setServerRequest(RaftRpcRequestProto.newBuilder()
-                        .setRequestorId(RaftIds.peer(2).toByteString())
-                        .setReplyId(RaftIds.peer(1).toByteString())
-                        .setRaftGroupId(RaftGroupIdProto.newBuilder()
-                                .setId(RaftIds.group(group).toByteString())))
+                .setServerRequest(from(2))
                 .setLeaderTerm(TERM)
                 .addEntries(LogEntryProto.newBuilder()
                         .setTerm(term)
@@ -90,6 +104,43 @@ class FollowerLogIT {
         assertThat(append(follower, TERM, 0).getResult()).isEqualTo(AppendResult.SUCCESS);
         assertThatThrownBy(() -> append(follower, TERM - 1, 1)).hasMessageContaining("Entry term less");
         assertThat(append(follower, TERM, 1).getResult()).isEqualTo(AppendResult.SUCCESS);
+    }
+
+    /** Guards against a follower that replaces an entry of a former leader, and then counts votes among former voters. */
+    @Test
+    void usesTheVotersOfARequestThatTruncatesItsLog() throws IOException {
+        RaftDivision follower = nodes.create(1, group, nodes.members(1, 2, 3));
+        append(follower, TERM, 0);
+        append(follower, TERM, 1);
+        RaftConfigurationProto.Builder voters = RaftConfigurationProto.newBuilder();
+        for (long id : List.of(1L, 3L)) {
+            voters.addPeers(
+                    follower.ratis().getRaftConf().getPeer(RaftIds.peer(id)).getRaftPeerProto());
+        }
+        AppendEntriesRequestProto request = AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(from(3))
+                .setLeaderTerm(TERM + 1)
+                .setLeaderCommit(-1)
+                .setPreviousLog(TermIndexProto.newBuilder().setTerm(TERM).setIndex(0))
+                .addEntries(
+                        LogEntryProto.newBuilder().setTerm(TERM + 1).setIndex(1).setConfigurationEntry(voters))
+                .build();
+        ManagedChannel channel = NettyChannelBuilder.forAddress(
+                        "127.0.0.1", nodes.node(1).port())
+                .proxyDetector(target -> null)
+                .usePlaintext()
+                .build();
+        try {
+            var call = channel.newCall(RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), CallOptions.DEFAULT);
+            call.start(new ClientCall.Listener<>() {}, new Metadata());
+            call.sendMessage(request);
+
+            // Ratis uses the new voters for a moment before it truncates.
+            await("the entry", () -> follower.ratis().getRaftLog().contains(TermIndex.valueOf(TERM + 1, 1)));
+            await("the new voters", () -> follower.state().voters().equals(Set.of(1L, 3L)));
+        } finally {
+            channel.shutdownNow();
+        }
     }
 
     /**

@@ -3,12 +3,14 @@ package io.ringkv.raft.workaround;
 import io.ringkv.raft.storage.AckState;
 import io.ringkv.raft.storage.AckStateFile;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.CommitInfoProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -64,6 +66,9 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
 
         /** Whether the log has this entry, and a configuration after it. */
         boolean hasConfigurationAfter(TermIndex entry);
+
+        /** Ratis has handled a request with these entries from the Raft port, the only kind that can truncate the log. */
+        default void onAppended(List<LogEntryProto> entries) {}
 
         /** The log lacks what this member acknowledged. Called on a network thread: must be short. */
         void onEntriesLost(String how);
@@ -195,12 +200,14 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
                 }
                 InterceptedGroup tracked = bound;
                 oneAtATime(bound, () -> {
-                    AppendEntriesReplyProto skip =
-                            tracked != null && message instanceof AppendEntriesRequestProto request
-                                    ? RepeatedAppend.replyTo(request, tracked.member)
-                                    : null;
+                    if (tracked == null || !(message instanceof AppendEntriesRequestProto request)) {
+                        super.onMessage(sanitized(message, tracked));
+                        return;
+                    }
+                    AppendEntriesReplyProto skip = RepeatedAppend.replyTo(request, tracked.member);
                     if (skip == null) {
                         super.onMessage(sanitized(message, tracked));
+                        tracked.member.onAppended(request.getEntriesList());
                     } else {
                         answers.replyInsteadOfRatis(skip);
                     }
