@@ -70,6 +70,7 @@ final class HeartbeatHandler {
             }
             RegisterServer command =
                     StateMessages.registration(request.getServer(), request.getVersion(), request.getLevelHighest());
+            StateMessages.checkAddresses(command.addresses());
             RegisteredServer known = state.servers().get(command.server());
             if (known != null && known.isPresent() && !command.addresses().hasSameFixedAddressesAs(known.record())) {
                 controller.checkMove(known.record(), request.getBootId());

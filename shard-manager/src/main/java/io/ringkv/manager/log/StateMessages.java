@@ -15,6 +15,8 @@ import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.rpc.support.HostPort;
+import java.util.List;
 
 /** Converts parts of the state to and from the protobuf messages that commands, events and snapshots share. */
 public final class StateMessages {
@@ -140,5 +142,15 @@ public final class StateMessages {
                 message.getSettled(),
                 message.getReservedEpoch() == 0 ? record.replicaEpoch() : message.getReservedEpoch(),
                 message.getFormerGroupId().isEmpty() ? null : IdMessages.groupId(message.getFormerGroupId()));
+    }
+
+    /**
+     * Refuses a registration whose addresses no process could parse in the shard map. Only the leader checks this, before
+     * it proposes, so that old logs replay as before.
+     *
+     * @throws io.ringkv.common.error.RingKvException ADDRESS_INVALID
+     */
+    public static void checkAddresses(ServerAddresses addresses) {
+        List.of(addresses.client(), addresses.peer(), addresses.raft()).forEach(HostPort::parse);
     }
 }

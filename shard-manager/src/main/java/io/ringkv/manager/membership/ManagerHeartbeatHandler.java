@@ -10,6 +10,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.ClusterLog;
 import io.ringkv.manager.control.ProposalOutcome;
 import io.ringkv.manager.log.RosterMessages;
+import io.ringkv.manager.log.StateMessages;
 import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
@@ -95,6 +96,7 @@ final class ManagerHeartbeatHandler {
             return done(roster.isGone(id, request.getPreparedBy()) ? reply.setGone(true) : reply);
         }
         RegisterStandby registration = RosterMessages.registration(request.getManager());
+        StateMessages.checkAddresses(registration.addresses());
         if (registration.decide(state).events().isEmpty() && roster.standby(id) != null) {
             // The roster is already up to date: avoid a log entry every second.
             return done(answer(request, state, id, reply));

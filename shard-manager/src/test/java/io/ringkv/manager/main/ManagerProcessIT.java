@@ -56,6 +56,16 @@ class ManagerProcessIT {
     }
 
     @Test
+    void keepsAnAddressWithoutAPortOutOfTheShardMap() {
+        try (ManagerProcess process = start(config())) {
+            bootstrap(process);
+
+            assertThat(register(process, 1, "h").getRefusal().getCode()).isEqualTo(ErrorCode.ADDRESS_INVALID.number());
+            assertThat(process.state().servers()).isEmpty();
+        }
+    }
+
+    @Test
     void takesNoPartWithoutTheLogItHadOnce() throws Exception {
         try (ManagerProcess process = start(config())) {
             bootstrap(process);
@@ -186,20 +196,24 @@ class ManagerProcessIT {
     }
 
     private static void register(ManagerProcess process, int number) {
+        assertThat(register(process, number, "h:" + (10 * number + 1)).hasRefusal())
+                .isFalse();
+    }
+
+    private static RegisterReply register(ManagerProcess process, int number, String peerAddress) {
         try (EventLoops loops = EventLoops.start(1, "test-loop");
                 ChannelCache channels = new ChannelCache(loops, 1)) {
-            RegisterReply reply = CoordinationGrpc.newBlockingStub(
+            return CoordinationGrpc.newBlockingStub(
                             channels.to(HostPort.parse(process.self().peerAddress())))
                     .withDeadlineAfter(30, TimeUnit.SECONDS)
                     .register(RegisterRequest.newBuilder()
                             .setServer(ServerRecord.newBuilder()
                                     .setServerId(number)
                                     .setClientAddress("h:" + (10 * number))
-                                    .setPeerAddress("h:" + (10 * number + 1))
+                                    .setPeerAddress(peerAddress)
                                     .setRaftAddress("h:" + (10 * number + 2)))
                             .setLevelHighest(1)
                             .build());
-            assertThat(reply.hasRefusal()).isFalse();
         }
     }
 

@@ -45,7 +45,9 @@ final class RandomMessages {
         DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
         for (FieldDescriptor field : type.getFields()) {
             boolean tooDeep = depth == DEPTH_MAX && field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;
-            if (tooDeep || random.nextInt(4) == 0) {
+            // A manager believes a server of its cluster that has seen a later ring epoch, and stops acting.
+            boolean isBelieved = field.getName().equals("ring_epoch_seen");
+            if (tooDeep || isBelieved || random.nextInt(4) == 0) {
                 continue;
             }
             if (field.isRepeated()) {
