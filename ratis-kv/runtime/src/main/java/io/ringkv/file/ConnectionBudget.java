@@ -33,7 +33,7 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort) {
     /** The budget of this process. */
     public static final ConnectionBudget OF_PROCESS = ofProcess();
 
-    /** Leaves at least three eighths of the free descriptors to replicas and outgoing connections. */
+    /** Leaves at least three eighths of the free descriptors to replicas, outgoing connections and the gateway. */
     static ConnectionBudget of(long openFilesMax, long heapBytes) {
         long free = openFilesMax - FIXED_FILES;
         long all = Math.min(free / 2, heapBytes / HEAP_BYTES_PER_CONNECTION * 2);
