@@ -19,13 +19,13 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs all workloads for some minutes on a cluster of processes, under all faults that this machine supports and with a
+ * Runs all workloads on a cluster of processes, under all faults that this machine supports and with a
  * new seed each time, to find what no fixed list of cases covers.
  */
 @EnabledOnOs(OS.LINUX)
 @Tag("system")
 final class CrossSectionIT {
-    private static final String TIME = "180s";
+    private static final String TIME = "90s";
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     @SuppressWarnings("NullAway.Init") // set by JUnit

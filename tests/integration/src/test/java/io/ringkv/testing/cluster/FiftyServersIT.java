@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Fifty servers: placed at once and evenly; three die at the same time, and nothing is lost or left unrepaired. */
-@Tag("system")
+@Tag("soak")
 final class FiftyServersIT {
     private static final int SERVERS = 50;
     private static final int SHARDS = 50;
