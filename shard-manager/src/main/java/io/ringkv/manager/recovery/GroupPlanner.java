@@ -272,7 +272,7 @@ final class GroupPlanner {
                 number, order, OperationStatus.UNDOING, OperationStep.UNDO_FENCE, epoch, 1, 0, UndoGoal.CANCEL, "");
     }
 
-    /** A state without shards would be placed anew, over the data of any server that has not answered. */
+    /** A state without shards would be placed again, over the data of any server that has not answered. */
     private void checkRing() {
         List<ShardRecord> records =
                 shards.values().stream().map(ManagedShard::record).toList();
@@ -301,7 +301,7 @@ final class GroupPlanner {
 
     private List<String> notes() {
         List<String> notes = new ArrayList<>();
-        notes.add("The ring history and the list of operations start anew.");
+        notes.add("The ring history and the list of operations start empty.");
         if (damage != null) {
             notes.add("The log in the data directory is used only as far as it is readable: " + damage + ".");
         }
