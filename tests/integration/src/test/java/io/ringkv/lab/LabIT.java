@@ -64,7 +64,9 @@ final class LabIT {
         RunResult result = new LabRun(cluster.endpoints(), plan, new OneKill(), new SilentListener()).run();
 
         assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.OK);
-        assertThat(result.checks()).extracting(CheckResult::subject).containsExactly(Subject.values());
+        assertThat(result.checks())
+                .extracting(CheckResult::subject)
+                .containsExactly(Subject.REGISTER, Subject.COUNTER, Subject.SET, Subject.BATCH, Subject.SCAN);
         assertThat(result.figures().succeeded()).isPositive();
         assertThat(result.leaders()).isNotEmpty();
         assertThat(result.replicas().shards()).hasSize(6);

@@ -64,6 +64,7 @@ public record KeySpace(String run) {
         Bytes key = switch (operation.function().subject()) {
             case REGISTER, COUNTER -> key(operation.key());
             case BATCH -> member(operation.key(), 0);
+            case BANK, APPEND -> Bytes.empty();
             case SET ->
                 operation.function() == Function.ADD
                         ? part(operation.key(), operation.input().toString())

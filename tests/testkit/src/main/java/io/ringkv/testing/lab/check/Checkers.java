@@ -75,6 +75,8 @@ public final class Checkers {
     public static Checker of(Subject subject) {
         return switch (subject) {
             case REGISTER -> new RegisterChecker();
+            case BANK -> new BankChecker();
+            case APPEND -> new AppendChecker();
             case COUNTER -> new CounterChecker();
             case SET -> new SetChecker();
             case BATCH -> new BatchChecker();

@@ -57,7 +57,7 @@ final class RegisterSteps {
                 long sum = values.state(operation.output());
                 yield step(operation, Kind.COUNT, sum - number(in), sum);
             }
-            case COUNT, TOTAL, ADD, MEMBERS, INSERT, REMOVE, SCAN -> throw notOnRegisters(operation);
+            default -> throw notOnRegisters(operation);
         };
     }
 
@@ -87,7 +87,7 @@ final class RegisterSteps {
             case CAS, CAS_ALL -> step(operation, Kind.SWAP, values.state(part(in, 0)), values.state(part(in, 1)));
             case DELETE -> step(operation, Kind.WRITE, 0, RegisterStep.ABSENT);
             case INCREMENT -> step(operation, Kind.INCREASE, 0, number(in));
-            case COUNT, TOTAL, ADD, MEMBERS, INSERT, REMOVE, SCAN -> throw notOnRegisters(operation);
+            default -> throw notOnRegisters(operation);
         };
     }
 

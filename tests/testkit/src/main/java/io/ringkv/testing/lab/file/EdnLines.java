@@ -3,6 +3,8 @@ package io.ringkv.testing.lab.file;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Event;
 import io.ringkv.testing.lab.history.FaultEvent;
+import io.ringkv.testing.lab.history.Function;
+import io.ringkv.testing.lab.history.MicroOperation;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
 
@@ -27,7 +29,11 @@ final class EdnLines {
             text.append(", :f :").append(event.function().text()).append(", :value ");
             boolean repeats = outcome != null
                     && !(outcome == Outcome.OK && event.function().answers());
-            pair(text, event.key(), repeats ? line.input() : event.value());
+            if (event.function() == Function.TXN) {
+                microOperations(text, repeats ? line.input() : event.value());
+            } else {
+                pair(text, event.key(), repeats ? line.input() : event.value());
+            }
             if (outcome == Outcome.FAIL && event.error().equals(Operation.REFUSED)) {
                 text.append(", :").append(FOUND).append(' ');
                 pair(text, event.key(), event.value());
@@ -45,6 +51,21 @@ final class EdnLines {
             text.append(", :time ").append(fault.timeNanos());
         }
         return text.append(", :index ").append(line.index()).append('}').toString();
+    }
+
+    /** Elle expects a transaction without a key around it, and a keyword at the start of each step. */
+    private static void microOperations(StringBuilder text, Datum transaction) {
+        text.append('[');
+        String separator = "";
+        for (MicroOperation step : MicroOperation.allOf(transaction)) {
+            text.append(separator).append(step.isAppend() ? "[:append " : "[:r ");
+            value(text, Datum.of(step.key()));
+            text.append(' ');
+            value(text, step.value());
+            text.append(']');
+            separator = " ";
+        }
+        text.append(']');
     }
 
     private static void pair(StringBuilder text, String key, Datum value) {

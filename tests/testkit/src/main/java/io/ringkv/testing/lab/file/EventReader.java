@@ -46,7 +46,9 @@ final class EventReader {
         }
         String key = raw.key();
         Object value = raw.value();
-        if (key == null) {
+        if (key == null && function == Function.TXN) {
+            key = "";
+        } else if (key == null) {
             if (keyed == null) {
                 keyed = isKeyed(function, value);
             }

@@ -48,7 +48,15 @@ public enum Function {
     /** Deletes an entry. In: its name. */
     REMOVE("remove", Subject.SCAN),
     /** Out: the names of all entries, in the order they came. */
-    SCAN("scan", Subject.SCAN);
+    SCAN("scan", Subject.SCAN),
+    /** Opens the accounts of a bank, unless they are open. In: their balances. */
+    OPEN_ACCOUNTS("open-accounts", Subject.BANK),
+    /** Moves money within a bank. In: the indexes of the source and the target account, and the amount. */
+    TRANSFER("transfer", Subject.BANK),
+    /** Out: the balances of all accounts of a bank. */
+    BALANCES("balances", Subject.BANK),
+    /** A transaction on lists; it has no key. In: its {@link MicroOperation}s. Out: the same, with what was read. */
+    TXN("txn", Subject.APPEND);
 
     private static final Map<String, Function> BY_TEXT =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(Function::text, UnaryOperator.identity()));
@@ -79,6 +87,8 @@ public enum Function {
     /** Returns whether a successful call returns a value. */
     public boolean answers() {
         return switch (this) {
+            case BALANCES, TXN -> true;
+            case OPEN_ACCOUNTS, TRANSFER -> false;
             case READ, SESSION_READ, DELETE, INCREMENT, COUNT, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
             case WRITE, CAS, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> false;
         };
@@ -87,6 +97,8 @@ public enum Function {
     /** Returns whether the function is read-only. */
     public boolean isRead() {
         return switch (this) {
+            case BALANCES -> true;
+            case OPEN_ACCOUNTS, TRANSFER, TXN -> false;
             case READ, SESSION_READ, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
             case WRITE, CAS, DELETE, INCREMENT, COUNT, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> false;
         };

@@ -11,6 +11,11 @@ final class Shape {
      */
     static void checkInput(Function function, Datum input) {
         switch (function) {
+            case OPEN_ACCOUNTS -> require(areNumbers(input), function, input, "a list of balances");
+            case TRANSFER ->
+                require(areNumbers(input) && input.items().size() == 3, function, input, "source, target and amount");
+            case TXN -> MicroOperation.allOf(input);
+            case BALANCES -> {}
             case CAS, CAS_ALL ->
                 require(
                         input.items().size() == 2 && input.items().stream().noneMatch(Datum.Items.class::isInstance),
@@ -31,6 +36,9 @@ final class Shape {
      */
     static void checkOutput(Function function, Datum output) {
         switch (function) {
+            case BALANCES -> require(areNumbers(output), function, output, "a list of balances");
+            case TXN -> MicroOperation.allOf(output);
+            case OPEN_ACCOUNTS, TRANSFER -> {}
             case INCREMENT -> require(isNumber(output), function, output, "the sum");
             case COUNT -> require(output == Datum.nothing() || isNumber(output), function, output, "the sum");
             case MEMBERS, READ_ALL, SCAN ->
@@ -43,6 +51,10 @@ final class Shape {
             case READ, SESSION_READ, TOTAL -> require(!(output instanceof Datum.Items), function, output, "one value");
             case WRITE, CAS, DELETE, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> {}
         }
+    }
+
+    private static boolean areNumbers(Datum datum) {
+        return datum instanceof Datum.Items && datum.items().stream().allMatch(Shape::isNumber);
     }
 
     private static boolean isNumber(Datum datum) {

@@ -11,7 +11,11 @@ public enum Subject {
     /** Keys that are written together; must be atomic, and linearizable as one register. */
     BATCH("batch"),
     /** Keys that are inserted and removed during scans; no missing or phantom keys, in order. */
-    SCAN("scan");
+    SCAN("scan"),
+    /** Accounts between which money moves; every read must find the same total. */
+    BANK("bank"),
+    /** Lists that transactions read and append to; must be strictly serializable. */
+    APPEND("append");
 
     private final String text;
 

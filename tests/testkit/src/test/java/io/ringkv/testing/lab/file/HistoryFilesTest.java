@@ -78,6 +78,26 @@ final class HistoryFilesTest {
                         line -> assertThat(line).contains(":value [\"a\" 3],"));
     }
 
+    @Test
+    void readsAndWritesTransactionsInEllesFormat() throws IOException {
+        String text = """
+                {:process 0, :type :invoke, :f :txn, :value [[:append 7 1] [:r "y" nil]], :time 1, :index 0}
+                {:process 1, :type :invoke, :f :txn, :value [[:append "y" 2]], :time 2, :index 1}
+                {:process 1, :type :info, :f :txn, :value [[:append "y" 2]], :time 3, :index 2}
+                {:process 0, :type :ok, :f :txn, :value [[:append 7 1] [:r "y" [2]]], :time 4, :index 3}
+                """;
+        Path edn = directory.resolve("history.edn");
+
+        History history = read(text, Dialect.REGISTER);
+        HistoryFiles.writeEdn(history, edn);
+
+        assertThat(edn).hasContent(text);
+        assertThat(verdict(history)).isEqualTo(Verdict.OK);
+        assertThatThrownBy(() -> read(text.replace(":append 7", ":w 7"), Dialect.REGISTER))
+                .hasMessageContaining("line 1")
+                .hasMessageContaining("[append key element]");
+    }
+
     private static Operation operation(
             long number, Function function, Datum input, Datum output, Outcome outcome, String error) {
         return Operation.unplaced(number, function, "a", input, output, outcome, error, 10 * number, 10 * number + 5);

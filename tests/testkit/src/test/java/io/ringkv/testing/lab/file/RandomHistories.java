@@ -4,6 +4,7 @@ import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.FaultEvent;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.History;
+import io.ringkv.testing.lab.history.MicroOperation;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
 import java.util.ArrayList;
@@ -61,11 +62,11 @@ final class RandomHistories {
     private Operation operation(long process, long start, long end) {
         Function function = one(Function.values());
         Outcome outcome = one(Outcome.values());
-        boolean refused = outcome == Outcome.FAIL && random.nextInt(3) == 0;
+        boolean refused = outcome == Outcome.FAIL && function != Function.TXN && random.nextInt(3) == 0;
         return Operation.unplaced(
                 process,
                 function,
-                text(),
+                function == Function.TXN ? "" : text(),
                 input(function),
                 outcome == Outcome.OK ? output(function) : refused && random.nextBoolean() ? value() : Datum.nothing(),
                 outcome,
@@ -77,6 +78,9 @@ final class RandomHistories {
     private Datum input(Function function) {
         return switch (function) {
             case CAS, CAS_ALL -> Datum.of(List.of(random.nextBoolean() ? Datum.nothing() : value(), value()));
+            case OPEN_ACCOUNTS, TRANSFER -> Datum.of(List.of(Datum.of(0), Datum.of(1), Datum.of(random.nextLong())));
+            case BALANCES -> Datum.nothing();
+            case TXN -> transaction(Datum.nothing());
             case INCREMENT, COUNT -> Datum.of(random.nextLong());
             case WRITE, WRITE_ALL, ADD, INSERT, REMOVE -> value();
             case READ, SESSION_READ, DELETE, TOTAL, MEMBERS, READ_ALL, SCAN -> Datum.nothing();
@@ -86,6 +90,9 @@ final class RandomHistories {
     private Datum output(Function function) {
         return switch (function) {
             case READ, SESSION_READ -> random.nextBoolean() ? Datum.nothing() : value();
+            case OPEN_ACCOUNTS, TRANSFER -> Datum.nothing();
+            case BALANCES -> input(Function.OPEN_ACCOUNTS);
+            case TXN -> transaction(Datum.of(List.of(value(), value())));
             case INCREMENT, COUNT, TOTAL -> Datum.of(random.nextLong());
             case MEMBERS, READ_ALL, SCAN -> {
                 List<Datum> values = new ArrayList<>();
@@ -97,6 +104,11 @@ final class RandomHistories {
             case DELETE -> Datum.of("true");
             case WRITE, CAS, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> Datum.nothing();
         };
+    }
+
+    private Datum transaction(Datum read) {
+        return MicroOperation.toDatum(
+                List.of(new MicroOperation(false, text(), read), new MicroOperation(true, text(), value())));
     }
 
     private <T> T one(T[] values) {
