@@ -7,6 +7,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.Operation;
+import io.ringkv.testing.lab.history.Subject;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -73,6 +74,8 @@ public record KeySpace(String run) {
                 operation.function() == Function.SCAN
                         ? Bytes.empty()
                         : part(operation.key(), operation.input().toString());
+            case WATCH -> operation.function().isRead() ? Bytes.empty() : part(Subject.WATCH.text(), operation.key());
+            case LOCK -> Bytes.empty();
         };
         return key.isEmpty() ? Optional.empty() : Optional.ofNullable(shardOf(key, map));
     }

@@ -81,6 +81,8 @@ public final class Checkers {
             case SET -> new SetChecker();
             case BATCH -> new BatchChecker();
             case SCAN -> new ScanChecker();
+            case WATCH -> new WatchChecker();
+            case LOCK -> new LockChecker();
         };
     }
 

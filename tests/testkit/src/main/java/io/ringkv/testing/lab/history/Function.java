@@ -56,7 +56,32 @@ public enum Function {
     /** Out: the balances of all accounts of a bank. */
     BALANCES("balances", Subject.BANK),
     /** A transaction on lists; it has no key. In: its {@link MicroOperation}s. Out: the same, with what was read. */
-    TXN("txn", Subject.APPEND);
+    TXN("txn", Subject.APPEND),
+
+    /**
+     * Changes a watched key. In: a unique value and its TTL in milliseconds (0: none), or nothing to delete the key. Out:
+     * the revision; 0 if there was nothing to delete.
+     */
+    CHANGE("change", Subject.WATCH),
+    /** Starts the watcher that the key names. In: the only key that it watches, if any. Out: {@link ObservedChange}s. */
+    LIST("list", Subject.WATCH),
+    /** In: nothing, or {@code restart} if the watcher restarts from its cursor. Out: its next {@link ObservedChange}s. */
+    WATCH("watch", Subject.WATCH),
+
+    /** Grants or renews the lease that the key names, and attaches a new key to it. In: its TTL in milliseconds. */
+    ATTACH("attach", Subject.LOCK),
+    /** Renews a lease; refused if it has ended. */
+    RENEW("renew", Subject.LOCK),
+    /** Ends a lease. */
+    REVOKE("revoke", Subject.LOCK),
+    /** Out: {@code true} or {@code false}, whether the key that was attached to the lease exists. */
+    EXISTS("exists", Subject.LOCK),
+    /** Takes the lock that the key names; refused if it is held. In: the holder's lease. Out: the fencing token. */
+    ACQUIRE("acquire", Subject.LOCK),
+    /** In: the fencing token. */
+    RELEASE("release", Subject.LOCK),
+    /** Stores a fencing token; refused unless it holds the lock. In: the token. Out: the token stored before, or 0. */
+    GUARDED_WRITE("guarded-write", Subject.LOCK);
 
     private static final Map<String, Function> BY_TEXT =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(Function::text, UnaryOperator.identity()));
@@ -91,6 +116,8 @@ public enum Function {
             case OPEN_ACCOUNTS, TRANSFER -> false;
             case READ, SESSION_READ, DELETE, INCREMENT, COUNT, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
             case WRITE, CAS, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> false;
+            case CHANGE, LIST, WATCH, EXISTS, ACQUIRE, GUARDED_WRITE -> true;
+            case ATTACH, RENEW, REVOKE, RELEASE -> false;
         };
     }
 
@@ -101,6 +128,8 @@ public enum Function {
             case OPEN_ACCOUNTS, TRANSFER, TXN -> false;
             case READ, SESSION_READ, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
             case WRITE, CAS, DELETE, INCREMENT, COUNT, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> false;
+            case LIST, WATCH, EXISTS -> true;
+            case CHANGE, ATTACH, RENEW, REVOKE, ACQUIRE, RELEASE, GUARDED_WRITE -> false;
         };
     }
 }

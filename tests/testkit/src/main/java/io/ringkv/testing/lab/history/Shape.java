@@ -26,6 +26,17 @@ final class Shape {
             case WRITE, WRITE_ALL, ADD, INSERT, REMOVE ->
                 require(input instanceof Datum.Text, function, input, "one value");
             case READ, SESSION_READ, DELETE, TOTAL, MEMBERS, READ_ALL, SCAN -> {}
+            case CHANGE ->
+                require(
+                        input == Datum.nothing()
+                                || (input.items().size() == 2
+                                        && isNumber(input.items().get(1))),
+                        function,
+                        input,
+                        "a value and its TTL, or nothing");
+            case ATTACH, RELEASE, GUARDED_WRITE -> require(isNumber(input), function, input, "a number");
+            case ACQUIRE -> require(input instanceof Datum.Text, function, input, "the name of a lease");
+            case LIST, WATCH, RENEW, REVOKE, EXISTS -> {}
         }
     }
 
@@ -50,6 +61,13 @@ final class Shape {
                         "a list of values");
             case READ, SESSION_READ, TOTAL -> require(!(output instanceof Datum.Items), function, output, "one value");
             case WRITE, CAS, DELETE, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> {}
+            case CHANGE, ACQUIRE, GUARDED_WRITE -> require(isNumber(output), function, output, "a number");
+            case LIST, WATCH -> {
+                require(output instanceof Datum.Items, function, output, "a list of changes");
+                output.items().forEach(ObservedChange::parse);
+            }
+            case EXISTS -> require(output.toString().matches("true|false"), function, output, "true or false");
+            case ATTACH, RENEW, REVOKE, RELEASE -> {}
         }
     }
 

@@ -15,7 +15,11 @@ public enum Subject {
     /** Accounts between which money moves; every read must find the same total. */
     BANK("bank"),
     /** Lists that transactions read and append to; must be strictly serializable. */
-    APPEND("append");
+    APPEND("append"),
+    /** Keys that are watched; each watcher must receive every change of a key once and in order. */
+    WATCH("watch"),
+    /** Locks and leases; fencing tokens must rise and exclude former holders, and a live lease must keep its keys. */
+    LOCK("lock");
 
     private final String text;
 

@@ -28,6 +28,24 @@ final class Histories {
                 List.of());
     }
 
+    /** For rules about TTLs: each place lasts a millisecond. */
+    static History inMillis(Operation... operations) {
+        return of(Stream.of(operations)
+                .map(one -> new Operation(
+                        one.process(),
+                        one.function(),
+                        one.key(),
+                        one.input(),
+                        one.output(),
+                        one.outcome(),
+                        one.error(),
+                        one.startNanos() * 1_000_000,
+                        one.endNanos() * 1_000_000,
+                        one.invoked(),
+                        one.completed()))
+                .toList());
+    }
+
     static Operation ok(Function function, @Nullable Object input, @Nullable Object output, int start, int end) {
         return operation(function, input, output, Outcome.OK, "", start, end);
     }

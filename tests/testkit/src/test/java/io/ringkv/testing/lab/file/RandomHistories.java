@@ -84,6 +84,10 @@ final class RandomHistories {
             case INCREMENT, COUNT -> Datum.of(random.nextLong());
             case WRITE, WRITE_ALL, ADD, INSERT, REMOVE -> value();
             case READ, SESSION_READ, DELETE, TOTAL, MEMBERS, READ_ALL, SCAN -> Datum.nothing();
+            case CHANGE -> random.nextBoolean() ? Datum.nothing() : Datum.of(List.of(value(), Datum.of(1000)));
+            case ATTACH, RELEASE, GUARDED_WRITE -> Datum.of(random.nextLong());
+            case ACQUIRE, LIST, WATCH -> value();
+            case RENEW, REVOKE, EXISTS -> Datum.nothing();
         };
     }
 
@@ -103,6 +107,10 @@ final class RandomHistories {
             }
             case DELETE -> Datum.of("true");
             case WRITE, CAS, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> Datum.nothing();
+            case CHANGE, ACQUIRE, GUARDED_WRITE -> Datum.of(random.nextLong());
+            case LIST, WATCH -> Datum.ofTexts(List.of("a@1 put v1 " + text(), "a@2 expire"));
+            case EXISTS -> Datum.of("false");
+            case ATTACH, RENEW, REVOKE, RELEASE -> Datum.nothing();
         };
     }
 
