@@ -58,6 +58,7 @@
 
     <archunit.version>1.5.0</archunit.version>
     <assertj.version>3.27.7</assertj.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <eclipse-collections.version>10.4.0</eclipse-collections.version>
     <errorprone-annotations.version>2.52.0</errorprone-annotations.version>
     <errorprone.version>2.42.0</errorprone.version>
@@ -306,6 +307,11 @@
         <groupId>org.assertj</groupId>
         <artifactId>assertj-core</artifactId>
         <version>${assertj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bcpkix-jdk18on</artifactId>
+        <version>${bouncycastle.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

@@ -137,3 +137,19 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open-file limit."
           description: "Raise the limit; see docs/deploying.md."
+
+      - alert: RingKvCertificateExpiring
+        expr: (ringkv_tls_expiry_timestamp_seconds > 0) - time() < 30 * 86400
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} or its CA expires in {{ $value | humanizeDuration }}."
+          description: "Renew it; see docs/security.md."
+
+      - alert: RingKvCertificateRejected
+        expr: ringkv_tls_reload_rejected == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} rejects its TLS files, and would fail to restart."
+          description: "ringkv doctor says why; see docs/security.md."

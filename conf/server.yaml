@@ -20,8 +20,7 @@
 # Environment: RINGKV_JOIN
 #join: 127.0.0.1:8400,127.0.0.1:8410,127.0.0.1:8420
 
-# Address to listen on. Connections are not encrypted (there is no TLS), so use only trusted
-# networks.
+# Address to listen on. Connections are encrypted only if tls.cert-file is set.
 # Value: text
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
@@ -380,3 +379,40 @@
 # Value: a whole number, 1 to 1024; in requests
 # Environment: RINGKV_PIPELINE_DEPTH
 #pipeline-depth: 128
+
+# ---- tls ----
+
+# PEM file with the certificate of this process, followed by those of intermediate CAs. Setting it
+# turns on TLS for all ports. This file, the key and the CA file are reloaded when they change.
+# Value: text
+# Environment: RINGKV_TLS_CERT_FILE
+#tls.cert-file: ""
+
+# PEM file with the private key, not encrypted.
+# Value: text
+# Environment: RINGKV_TLS_KEY_FILE
+#tls.key-file: ""
+
+# PEM file with the CAs that sign the certificates of members and clients.
+# Value: text
+# Environment: RINGKV_TLS_CA_FILE
+#tls.ca-file: ""
+
+# With require, all connections use TLS. With prefer, the ports also accept plaintext. With allow,
+# the process also connects in plaintext. A running cluster moves to TLS through allow, prefer and
+# require. With auto, it is require if a TLS file is set, and otherwise off.
+# Value: one of auto, off, allow, prefer, require
+# Environment: RINGKV_TLS_MODE
+#tls.mode: auto
+
+# Common names (CN) of the certificates of servers and managers, such as kv1.example.com or
+# *.kv.example.com. Whoever has a server certificate with such a name has full access.
+# Value: a comma-separated list of: text
+# Environment: RINGKV_TLS_MEMBER_NAMES
+#tls.member-names: ringkv-member
+
+# Whether clients that use TLS must present a certificate. One that is presented must always be
+# valid.
+# Value: one of optional, required
+# Environment: RINGKV_TLS_CLIENT_CERT
+#tls.client-cert: optional

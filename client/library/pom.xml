@@ -84,6 +84,7 @@
                   <excludes>
                     <exclude>info.picocli</exclude>
                     <exclude>org.apache.ratis</exclude>
+                    <exclude>org.bouncycastle</exclude>
                     <exclude>org.jline</exclude>
                     <exclude>org.mapdb</exclude>
                     <exclude>org.snakeyaml</exclude>

@@ -41,6 +41,12 @@
       <groupId>io.ringkv</groupId>
       <artifactId>ringkv-testing</artifactId>
     </dependency>
+    <!-- BoringSSL, whose speed does not depend on the C2 compiler. -->
+    <dependency>
+      <groupId>io.netty</groupId>
+      <artifactId>netty-tcnative-boringssl-static</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>

@@ -17,6 +17,7 @@ load_settings() {
       REPLICATION_FACTOR) s_replication_factor=$value ;;
       PER_JVM) s_per_jvm=$value ;;
       STANDBYS) s_standbys=$value ;;
+      SECURE) s_secure=$value ;;
       NETWORK) s_network=$value ;;
       DISKS) s_disks=$value ;;
       CLOCKS) s_clocks=$value ;;
@@ -27,7 +28,7 @@ load_settings() {
   if [ -z "${s_base_port:-}" ] || [ -z "${s_servers:-}" ] || [ -z "${s_managers:-}" ]; then
     fail "$settings is damaged: it must name BASE_PORT, SERVERS and MANAGERS"
   fi
-  s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-}
+  s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-} s_secure=${s_secure:-no}
   s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no} s_instructions=${s_instructions:-no}
   default_timeout
 }
@@ -38,6 +39,7 @@ environment_names() {
   for name in "${!RINGKV_@}" CLUSTER_SERVER_COMMAND; do
     case "$name" in
       *_TERMINAL | *_PIPE | RINGKV_ENDPOINTS | RINGKV_PROFILE | RINGKV_HOME | RINGKV_CLASS_DATA | RINGKV_TOOLCHAIN_ROOT) ;;
+      RINGKV_TLS_CA | RINGKV_TLS_CERT | RINGKV_TLS_KEY) ;;
       RINGKV_HTTP_PORT | RINGKV_JSON_PORT | RINGKV_RESP_PORT) case "${!name:-}" in '' | *://*) ;; *) echo "$name" ;; esac ;;
       # Of Kubernetes services and Docker links. Every process gets its ports as a flag.
       *_SERVICE_HOST | *_PORT | *_PORT_* | *_NAME | *_ENV_*) ;;
@@ -87,7 +89,7 @@ first_settings() {
   s_base_port=${base_port:-7400} s_servers=${servers:-3} s_managers=${managers:-3}
   s_shards=$shards s_replication_factor=$replication_factor s_standbys=${standbys:-0}
   s_per_jvm=${per_jvm:-$(default_per_jvm)}
-  s_network='' s_disks=$disks s_clocks=$clocks s_syncs=$syncs s_instructions=$instructions
+  s_network='' s_secure=$secure s_disks=$disks s_clocks=$clocks s_syncs=$syncs s_instructions=$instructions
   default_timeout
   [ $((s_base_port + 1000 + 10 * (s_managers + s_standbys))) -le 65535 ] || fail "--base-port $s_base_port is too high: manager ports would pass 65535" 2
   [ "$s_servers" -le 100 ] || fail "--servers $s_servers is over the limit of 100 (their ports would run into the managers')" 2
@@ -98,12 +100,13 @@ first_settings() {
   done
   [ "$networks$disks$clocks$syncs$instructions" = nonononono ] || [ "$s_per_jvm" = 1 ] \
     || fail "--networks, --disks, --clocks, --syncs and --instructions need one process per server and cannot be combined with --per-jvm" 2
+  [ "$secure$networks" != yesyes ] || fail "--secure issues certificates for loopback and cannot be combined with --networks" 2
   [ "$disks" = no ] || disks_usable || fail "--disks is not possible here"
   [ "$clocks" = no ] || clocks_usable || fail "--clocks is not possible here"
   [ "$syncs" = no ] || syncs_usable || fail "--syncs is not possible here"
   [ "$networks" = no ] || claim_network
-  printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\nINSTRUCTIONS=%s\n' \
-    "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" "$s_instructions" >"$settings.new"
+  printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\nINSTRUCTIONS=%s\nSECURE=%s\n' \
+    "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" "$s_instructions" "$s_secure" >"$settings.new"
   mv "$settings.new" "$settings"
 }
 

@@ -56,6 +56,7 @@ command_line_of() { # process
       ;;
   esac
   [ -z "$s_network" ] || arguments+=(-D "listen-host=$(host_of "$id")")
+  add_tls_settings
   [ "$s_disks" != yes ] || arguments+=(-D "boot-id-file=$dir/$id/boot-id")
   # A server beside others that have zones must not be the only one without.
   case "$id" in s*) [ "$s_per_jvm" = 1 ] || arguments+=(--zone "$id") ;; esac
@@ -120,6 +121,7 @@ launch() { # process: start it unless it runs
     exec 9>&- # the lock of this script is not inherited
     [ ${#session[@]} -gt 0 ] || trap '' HUP
     unset_foreign_settings "$id"
+    unset RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY # of clients
     share_memory
     [ -z "$small" ] || export RINGKV_SMALL=$small
     # shellcheck disable=SC2016

@@ -52,10 +52,19 @@
       <excludes>
         <exclude>com.google.android:annotations</exclude>
         <exclude>org.apiguardian:*</exclude>
+        <exclude>org.bouncycastle:*</exclude>
         <exclude>org.jetbrains:annotations</exclude>
         <exclude>org.junit.*:*</exclude>
         <exclude>org.opentest4j:*</exclude>
       </excludes>
+    </dependencySet>
+    <dependencySet>
+      <!-- Large signed jars, which would slow the start of every command. -->
+      <outputDirectory>lib/tls</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>org.bouncycastle:*</include>
+      </includes>
     </dependencySet>
   </dependencySets>
 </component>

@@ -57,6 +57,11 @@ tests:
       - {series: 'jvm_gc_live_data_size_bytes{job="ringkv-faulty"}', values: 95+0x60}
       - {series: 'process_files_max_files{job="ringkv-faulty"}', values: 100+0x60}
       - {series: 'process_files_open_files{job="ringkv-faulty"}', values: 90+0x60}
+      - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy"}', values: 9000000+0x60}
+      - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-healthy", instance="plaintext"}', values: 0+0x60}
+      - {series: 'ringkv_tls_expiry_timestamp_seconds{job="ringkv-faulty"}', values: 900000+0x60}
+      - {series: 'ringkv_tls_reload_rejected{job="ringkv-healthy"}', values: 0+0x60}
+      - {series: 'ringkv_tls_reload_rejected{job="ringkv-faulty"}', values: 1+0x60}
     promql_expr_test:
       - expr: count by (job, alertname) (ALERTS{alertstate="firing"})
         eval_time: 1h
@@ -77,3 +82,5 @@ tests:
           - {labels: '{job="ringkv-faulty", alertname="RingKvDiskFull"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvHeapNearlyFull"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvFileLimitNear"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateExpiring"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvCertificateRejected"}', value: 1}

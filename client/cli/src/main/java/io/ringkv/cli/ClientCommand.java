@@ -3,9 +3,13 @@ package io.ringkv.cli;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
+import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.support.EventLoops;
 import java.time.Duration;
+import java.util.Optional;
 import picocli.CommandLine.Mixin;
 
 /** Base class of commands that talk to a cluster. Opens a client for the command and closes it afterwards. */
@@ -56,10 +60,22 @@ public abstract class ClientCommand extends RingKvTask {
         return DEFAULT_TIMEOUT;
     }
 
+    private Optional<TlsOptions> tls() {
+        return connectionOptions.tls(context().environment());
+    }
+
+    /** Starts a loop for channels to single processes, which are secured like those of the client. */
+    protected final EventLoops startLoops(String name) {
+        return ClientTls.apply(tls(), () -> EventLoops.start(1, name));
+    }
+
     /** The client's options. Sessions are one-shot, because a command writes little and then exits. */
     protected ClientOptions.Builder clientOptions() {
-        return ClientOptions.builder()
-                .endpoints(connectionOptions.endpoints(context().environment()))
+        String endpoints = connectionOptions.endpoints(context().environment());
+        Optional<TlsOptions> tls = tls();
+        ClientOptions.Builder options = ClientOptions.builder();
+        tls.ifPresent(options::tls);
+        return options.endpoints(tls.isPresent() ? Profile.withoutHttps(endpoints) : endpoints)
                 .software("ringkv-cli " + BuildVersion.current())
                 .oneShot(true);
     }

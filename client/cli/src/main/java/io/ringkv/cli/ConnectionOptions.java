@@ -1,9 +1,12 @@
 package io.ringkv.cli;
 
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.TlsOptions;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** The options that tell a command how to reach the cluster. */
@@ -23,8 +26,8 @@ public final class ConnectionOptions {
             names = "--profile",
             order = HelpLayout.ORDER_CONNECTION,
             paramLabel = "NAME",
-            description = "Take endpoints and timeout from ~/.config/ringkv/profiles/NAME.conf. Default: "
-                    + PROFILE_VARIABLE + ", or the profile named default.")
+            description = "Take these options from ~/.config/ringkv/profiles/NAME.conf. Default: " + PROFILE_VARIABLE
+                    + ", or the profile named default.")
     private String profile = "";
 
     @Option(
@@ -34,6 +37,18 @@ public final class ConnectionOptions {
             description = "Timeout of one operation, such as 500ms, 1.5s or 1m30s. Default: 5s; longer for commands "
                     + "that wait or transfer a lot of data.")
     private @Nullable Duration timeout;
+
+    @Mixin
+    private final TlsFlags tlsFlags = new TlsFlags();
+
+    /** Returns the TLS files. With {@code --profile} the variables are ignored, as they are for the endpoints. */
+    public Optional<TlsOptions> tls(Map<String, String> environment) {
+        return tlsFlags.resolve(profile.isEmpty() ? environment : Map.of(), profile(environment));
+    }
+
+    public TlsFlags tlsFlags() {
+        return tlsFlags;
+    }
 
     /** Returns the endpoints: a flag takes precedence over a variable, and endpoints over a profile. */
     public String endpoints(Map<String, String> environment) {

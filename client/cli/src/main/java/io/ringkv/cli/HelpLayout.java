@@ -89,7 +89,7 @@ final class HelpLayout implements IHelpSectionRenderer {
             case "put", "get", "del", "cas", "incr", "scan", "count", "mget", "batch", "import", "export" -> "Data";
             case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor", "debug" -> "Inspect";
             case "replicas", "handoff" -> "Inspect";
-            case "plan", "apply", "op", "recover", "compact" -> "Administer";
+            case "plan", "apply", "op", "recover", "compact", "tls" -> "Administer";
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
             case "shell" -> "Data";
             case "keyrange_read" -> "Inspect";

@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -20,9 +21,10 @@ import org.jspecify.annotations.Nullable;
  * The connection settings in a file of the user's configuration directory.
  *
  * @param endpoints empty if the file sets none
+ * @param tls the paths of the TLS files, by key
  */
-record Profile(String endpoints, @Nullable Duration timeout) {
-    static final Profile NONE = new Profile("", null);
+record Profile(String endpoints, @Nullable Duration timeout, Map<String, String> tls) {
+    static final Profile NONE = new Profile("", null, Map.of());
 
     private static final String DEFAULT_NAME = "default";
     private static final int FILE_BYTES_MAX = 64 * 1024;
@@ -58,7 +60,7 @@ record Profile(String endpoints, @Nullable Duration timeout) {
                     .advice("Create " + file + " with a line such as: endpoints = host1:7400,host2:7400")
                     .build();
         }
-        Profile profile = parse(file, text(file).lines().toList());
+        Profile profile = parse(file, text(file).lines().toList(), home);
         if (profile.endpoints.isEmpty() && !name.isEmpty() && !name.equals(DEFAULT_NAME)) {
             // The command would go to some other cluster.
             throw invalid(file.toString(), "It sets no endpoints");
@@ -80,10 +82,11 @@ record Profile(String endpoints, @Nullable Duration timeout) {
         }
     }
 
-    private static Profile parse(Path file, List<String> lines) {
+    private static Profile parse(Path file, List<String> lines, String home) {
         Pattern assignment = Pattern.compile("([\\w.-]+)\\s*[=:]\\s*([\"']?)(.*)\\2");
         String endpoints = "";
         Duration timeout = null;
+        Map<String, String> tls = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).replaceFirst("#.*", "").strip();
             if (line.isEmpty()) {
@@ -98,24 +101,42 @@ record Profile(String endpoints, @Nullable Duration timeout) {
             try {
                 switch (setting.group(1)) {
                     case "endpoints" -> {
-                        HostPort.parseList(value);
+                        HostPort.parseList(withoutHttps(value));
                         endpoints = value;
                     }
                     case "timeout" -> timeout = DurationText.parse(value);
+                    case "tls-ca", "tls-cert", "tls-key" -> tls.put(setting.group(1), pathOf(value, file, home));
                     default -> throw new IllegalArgumentException("The key " + setting.group(1) + " is unknown");
                 }
             } catch (RingKvException | IllegalArgumentException e) {
                 throw invalid(place, String.valueOf(e.getMessage()));
             }
         }
-        return new Profile(endpoints, timeout);
+        return new Profile(endpoints, timeout, Map.copyOf(tls));
+    }
+
+    /** Addresses may be written with this scheme once TLS is turned on. */
+    static String withoutHttps(String addresses) {
+        return addresses.replaceAll("(?i)https://", "http://");
+    }
+
+    /** A relative path begins in the directory of the profile. */
+    private static String pathOf(String value, Path profile, String home) {
+        if (value.isEmpty()) {
+            throw new IllegalArgumentException("The path is empty");
+        }
+        return value.equals(TlsFlags.OFF)
+                ? value
+                : profile.resolveSibling(value.startsWith("~/") ? home + value.substring(1) : value)
+                        .toString();
     }
 
     private static RingKvException invalid(String place, String problem) {
         return RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                 .sentence("The profile " + place + " is invalid")
                 .reason(problem)
-                .advice("A profile has the lines endpoints = HOST:PORT,... and, optionally, timeout = TIME")
+                .advice("A profile has the lines endpoints = HOST:PORT,... and, optionally, timeout = TIME and"
+                        + " tls-ca, tls-cert and tls-key = FILE")
                 .build();
     }
 }

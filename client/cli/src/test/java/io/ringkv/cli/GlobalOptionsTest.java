@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.client.TlsOptions;
 import io.ringkv.rpc.support.HostPort;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,7 @@ final class GlobalOptionsTest {
     private final MemoryClient client = new MemoryClient();
     private final Map<String, String> environment = new HashMap<>();
     private final List<HostPort> endpoints = new ArrayList<>();
+    private Optional<TlsOptions> tls = Optional.empty();
 
     @TempDir
     @SuppressWarnings("NullAway.Init") // set by JUnit
@@ -145,6 +148,30 @@ final class GlobalOptionsTest {
         return Files.createDirectories(home.resolve(".config/ringkv/profiles")).resolve(name + ".conf");
     }
 
+    @Test
+    void tlsFilesComeFromFlagsThenVariablesThenTheProfile() throws IOException {
+        assertThat(tlsOf("op pause")).isEmpty();
+        assertThat(run("--tls-cert c --tls-key k op pause").err()).contains("needs --tls-ca");
+        assertThat(run("--tls-ca a --tls-cert c op pause").err()).contains("must be given together");
+
+        Path file = Files.writeString(
+                profile("default"), "endpoints = https://a:1\ntls-ca = ca.crt\ntls-cert = ~/c\ntls-key = /k");
+        TlsOptions saved =
+                TlsOptions.trusting(file.resolveSibling("ca.crt")).withCertificate(home.resolve("c"), Path.of("/k"));
+        assertThat(tlsOf("op pause")).contains(saved);
+        assertThat(tlsOf("--tls-ca off op pause --endpoints a:1")).isEmpty();
+
+        environment.put("RINGKV_TLS_CA", "env.crt");
+        assertThat(tlsOf("op pause")).contains(TlsOptions.trusting(Path.of("env.crt")));
+        assertThat(tlsOf("op pause --profile default")).contains(saved);
+        assertThat(tlsOf("--tls-ca flag.crt op pause")).contains(TlsOptions.trusting(Path.of("flag.crt")));
+    }
+
+    private Optional<TlsOptions> tlsOf(String command) {
+        assertThat(run(command).err()).isEmpty();
+        return tls;
+    }
+
     private String endpointsOf(String command) {
         assertThat(run(command).err()).isEmpty();
         return endpoints.toString();
@@ -163,6 +190,7 @@ final class GlobalOptionsTest {
                 false,
                 options -> {
                     endpoints.addAll(options.endpoints());
+                    tls = options.tls();
                     return client;
                 },
                 false);

@@ -27,6 +27,7 @@ import java.util.Optional;
  *     they are not exported
  * @param eventLoops the event loops to run on, which the caller closes after the client; if empty, the client starts
  *     its own
+ * @param tls the files for TLS; if empty, the client sends plaintext
  */
 public record ClientOptions(
         List<HostPort> endpoints,
@@ -35,7 +36,8 @@ public record ClientOptions(
         boolean oneShot,
         String software,
         MeterRegistry meterRegistry,
-        Optional<EventLoops> eventLoops) {
+        Optional<EventLoops> eventLoops,
+        Optional<TlsOptions> tls) {
 
     /** The addresses of the first three servers of a local cluster. */
     public static final String DEFAULT_ENDPOINTS = "localhost:7400,localhost:7410,localhost:7420";
@@ -49,6 +51,7 @@ public record ClientOptions(
         Objects.requireNonNull(software, "software");
         Objects.requireNonNull(meterRegistry, "meterRegistry");
         Objects.requireNonNull(eventLoops, "eventLoops");
+        Objects.requireNonNull(tls, "tls");
         if (endpoints.isEmpty() || endpoints.size() > Limits.MAX_ENDPOINTS) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -66,6 +69,18 @@ public record ClientOptions(
                     "The byte limit of open requests is " + openBytesMax
                             + "; the minimum is the size of the largest operation, " + Limits.MAX_OPERATION_BYTES);
         }
+    }
+
+    /** Creates options without TLS. */
+    public ClientOptions(
+            List<HostPort> endpoints,
+            int openRequestsMax,
+            long openBytesMax,
+            boolean oneShot,
+            String software,
+            MeterRegistry meterRegistry,
+            Optional<EventLoops> eventLoops) {
+        this(endpoints, openRequestsMax, openBytesMax, oneShot, software, meterRegistry, eventLoops, Optional.empty());
     }
 
     /** Returns a builder with the default settings. */
@@ -88,6 +103,7 @@ public record ClientOptions(
         private String software = "ringkv-java";
         private MeterRegistry meterRegistry = new SimpleMeterRegistry();
         private Optional<EventLoops> eventLoops = Optional.empty();
+        private Optional<TlsOptions> tls = Optional.empty();
 
         private Builder() {}
 
@@ -142,10 +158,16 @@ public record ClientOptions(
             return this;
         }
 
+        /** Makes the client use TLS. Connecting fails with TLS_FILE_INVALID if a file cannot be used. */
+        public Builder tls(TlsOptions files) {
+            this.tls = Optional.of(files);
+            return this;
+        }
+
         /** Builds the options. */
         public ClientOptions build() {
             return new ClientOptions(
-                    endpoints, openRequestsMax, openBytesMax, oneShot, software, meterRegistry, eventLoops);
+                    endpoints, openRequestsMax, openBytesMax, oneShot, software, meterRegistry, eventLoops, tls);
         }
     }
 }

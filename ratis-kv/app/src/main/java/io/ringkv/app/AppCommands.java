@@ -25,6 +25,10 @@ public final class AppCommands implements CommandProvider {
                         () -> ProcessCommand.withSettingFlags(new ManagerCommand())
                                 .addSubcommand(new ManagerRecoverCommand())),
                 DevCommand.class,
+                LazyCommand.group(
+                        "tls",
+                        "Create a CA and certificates.",
+                        () -> List.of(new CertificateCommand.Init(), new CertificateCommand.Issue())),
                 LazyCommand.group("debug", "Read what one server stores.", () -> List.of(new DebugDumpCommand())),
                 LazyCommand.of(
                         BenchCommand.class,

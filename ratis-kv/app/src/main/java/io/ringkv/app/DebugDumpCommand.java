@@ -94,7 +94,8 @@ final class DebugDumpCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) throws IOException {
-        ServerRecords records = new ServerRecords(client.shardMap().join(), running, shard, output.prefix(), timeout());
+        ServerRecords records = new ServerRecords(
+                client.shardMap().join(), running, shard, output.prefix(), timeout(), () -> startLoops("ringkv-dump"));
         output.write(records, context(), console);
         return 0;
     }

@@ -51,6 +51,9 @@ public abstract class ProcessCommand extends RingKvTask {
             "RINGKV_TOOLCHAIN_ROOT",
             "RINGKV_LOG_LEVEL",
             "RINGKV_RATIS_LOG_LEVEL",
+            "RINGKV_TLS_CA",
+            "RINGKV_TLS_CERT",
+            "RINGKV_TLS_KEY",
             ConnectionOptions.PROFILE_VARIABLE,
             ConnectionOptions.ENDPOINTS_VARIABLE);
 

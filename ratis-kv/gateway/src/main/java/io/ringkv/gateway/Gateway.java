@@ -21,6 +21,7 @@ import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.resp.RespProtocol;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.net.InetSocketAddress;
@@ -69,6 +70,7 @@ public final class Gateway implements AutoCloseable {
      * @param loops its event loops
      * @param maps its shard map
      * @param health its health checks
+     * @param tls its TLS
      */
     public record Owner(
             String listenHost,
@@ -77,15 +79,16 @@ public final class Gateway implements AutoCloseable {
             long heapBytes,
             EventLoops loops,
             ShardMapPublisher maps,
-            Health health) {}
+            Health health,
+            ProcessTls tls) {}
 
     /** Opens no port yet. */
     public Gateway(GatewayConfig config, Owner owner) {
         this.config = config;
         this.owner = owner;
-        this.loop = EventLoops.start(1, "gateway", owner.loops.connections());
+        this.loop = owner.tls.outgoing(EventLoops.start(1, "gateway", owner.loops.connections()));
         MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
-        this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth());
+        this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth(), owner.tls);
         this.store = new Store(this::client, loop.group());
         HttpApi.addTo(routes, store);
         owner.health.addTo(routes);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
@@ -36,7 +37,8 @@ final class GatewayTest {
         HostPort base = new HostPort(HOST, taken.getLocalPort() - 3);
         return new Gateway(
                 GatewayConfig.of(config),
-                new Gateway.Owner(HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health()));
+                new Gateway.Owner(
+                        HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health(), ProcessTls.OFF));
     }
 
     @Test

@@ -19,8 +19,7 @@ public final class ProcessSettings {
             "listen-host",
             SettingTypes.text(),
             "127.0.0.1",
-            "Address to listen on. Connections are not encrypted (there is no TLS), so use only"
-                    + " trusted networks.");
+            "Address to listen on. Connections are encrypted only if tls.cert-file is set.");
 
     /** Lower bound of the election timeout. */
     public static final Setting<Duration> ELECTION_TIMEOUT_MIN = Setting.of(
@@ -63,7 +62,8 @@ public final class ProcessSettings {
 
     private ProcessSettings() {}
 
-    private static boolean isLoopback(String host) {
+    /** Whether only this machine can reach the host. */
+    public static boolean isLoopback(String host) {
         return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
     }
 

@@ -136,14 +136,14 @@ public final class RaftNode implements AutoCloseable {
                 settings.storageDirectory().resolve(NOTHING_HERE).toString());
         TransferRate rate = settings.newSnapshotRate();
         RaftRpcInterceptor interceptor = new RaftRpcInterceptor(RaftIds.peer(id));
-        RaftPort port = new RaftPort(new IncomingSnapshots(settings.storageDirectory()), interceptor);
+        RaftPort port = new RaftPort(settings.tls(), new IncomingSnapshots(settings.storageDirectory()), interceptor);
         Replicator replicator = new Replicator(settings.electionTimeoutMinMillis());
         MemberAddresses addresses = new MemberAddresses(names);
         RaftMetrics metrics = new RaftMetrics();
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(RaftIds.peer(id))
                 .setProperties(properties)
-                .setParameters(PacedGrpc.parameters(rate, port, replicator, addresses))
+                .setParameters(PacedGrpc.parameters(rate, port, replicator, addresses, settings.tls()))
                 .setOption(RaftStorage.StartupOption.RECOVER)
                 .setStateMachineRegistry(group -> {
                     LogStateMachine machine = machines.apply(new GroupId(group.getUuid()));

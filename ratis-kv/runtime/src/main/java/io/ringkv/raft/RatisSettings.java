@@ -36,6 +36,7 @@ import org.apache.ratis.server.RaftServerConfigKeys;
  * @param segmentCacheBytes heap each replica may use for entries of closed log files
  * @param freeSpaceMinBytes a group is not opened with less disk space than this
  * @param snapshotBytesPerSecond most that this process sends of snapshots, to all others together
+ * @param tls secures the port and the connections to other members
  */
 public record RatisSettings(
         Path storageDirectory,
@@ -49,7 +50,8 @@ public record RatisSettings(
         int segmentBytes,
         int segmentCacheBytes,
         long freeSpaceMinBytes,
-        long snapshotBytesPerSecond) {
+        long snapshotBytesPerSecond,
+        RaftTls tls) {
     /** Leaves a good part of a small machine's network and disk bandwidth for other work. */
     public static final long DEFAULT_SNAPSHOT_BYTES_PER_SECOND = 32L << 20;
 
@@ -135,7 +137,8 @@ public record RatisSettings(
                 4 * MIB,
                 8 * MIB,
                 64L * MIB,
-                DEFAULT_SNAPSHOT_BYTES_PER_SECOND);
+                DEFAULT_SNAPSHOT_BYTES_PER_SECOND,
+                RaftTls.OFF);
     }
 
     /** The same with other election timeouts. */
@@ -152,7 +155,8 @@ public record RatisSettings(
                 segmentBytes,
                 segmentCacheBytes,
                 freeSpaceMinBytes,
-                snapshotBytesPerSecond);
+                snapshotBytesPerSecond,
+                tls);
     }
 
     /** The same with another least free disk space. */
@@ -169,7 +173,8 @@ public record RatisSettings(
                 segmentBytes,
                 segmentCacheBytes,
                 bytes,
-                snapshotBytesPerSecond);
+                snapshotBytesPerSecond,
+                tls);
     }
 
     /** The same with another rate at which snapshots are sent. */
@@ -186,7 +191,8 @@ public record RatisSettings(
                 segmentBytes,
                 segmentCacheBytes,
                 freeSpaceMinBytes,
-                bytes);
+                bytes,
+                tls);
     }
 
     /** The same with another size of log files and of the cache for them (twice that size). */
@@ -203,7 +209,26 @@ public record RatisSettings(
                 bytes,
                 2 * bytes,
                 freeSpaceMinBytes,
-                snapshotBytesPerSecond);
+                snapshotBytesPerSecond,
+                tls);
+    }
+
+    /** The same with TLS. */
+    public RatisSettings withTls(RaftTls changed) {
+        return new RatisSettings(
+                storageDirectory,
+                removedDirectory,
+                host,
+                port,
+                electionTimeoutMinMillis,
+                electionTimeoutMaxMillis,
+                entryByteLimit,
+                writeBufferBytes,
+                segmentBytes,
+                segmentCacheBytes,
+                freeSpaceMinBytes,
+                snapshotBytesPerSecond,
+                changed);
     }
 
     /** Most bytes of a proposal: the entry limit less what Ratis adds. */

@@ -119,16 +119,28 @@ class RatisSettingsTest {
                 Arguments.of("variable", settings(Path.of("/${a}"), 500, 1000, 4 * MIB, 5 * MIB, 4 * MIB, 8 * MIB)),
                 Arguments.of("space", settings(Path.of("/a "), 500, 1000, 4 * MIB, 5 * MIB, 4 * MIB, 8 * MIB)),
                 Arguments.of("port", (Runnable) () -> new RatisSettings(
-                        data, removed, "h", 65536, 500, 1000, 4 * MIB, 5 * MIB, 4 * MIB, 8 * MIB, 0, MIB)),
+                        data, removed, "h", 65536, 500, 1000, 4 * MIB, 5 * MIB, 4 * MIB, 8 * MIB, 0, MIB, RaftTls.OFF)),
                 Arguments.of("free space", (Runnable) () -> new RatisSettings(
-                        data, removed, "h", 0, 500, 1000, 4 * MIB, 5 * MIB, 4 * MIB, 8 * MIB, -1, MIB)),
+                        data, removed, "h", 0, 500, 1000, 4 * MIB, 5 * MIB, 4 * MIB, 8 * MIB, -1, MIB, RaftTls.OFF)),
                 Arguments.of("transfer rate", (Runnable) () -> defaults().withSnapshotBytesPerSecond(MIB - 1)));
     }
 
     private static Runnable settings(
             Path data, int min, int max, int entry, int buffer, int segment, int segmentCache) {
         return () -> new RatisSettings(
-                data, Path.of("/data/removed"), "h", 0, min, max, entry, buffer, segment, segmentCache, 0, MIB);
+                data,
+                Path.of("/data/removed"),
+                "h",
+                0,
+                min,
+                max,
+                entry,
+                buffer,
+                segment,
+                segmentCache,
+                0,
+                MIB,
+                RaftTls.OFF);
     }
 
     @ParameterizedTest(name = "{0}")

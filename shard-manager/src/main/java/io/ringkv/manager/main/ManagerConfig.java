@@ -8,6 +8,7 @@ import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
+import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Path;
@@ -34,6 +35,7 @@ import java.util.function.Supplier;
  * @param freeSpaceMinBytes the log is not opened with less free space than this
  * @param eventLoops makes the loops of all connections; they end with the process
  * @param gateway settings of the HTTP, JSON lines and Redis ports
+ * @param tls the TLS settings
  * @param stopTimeoutMillis how long handing leadership away may take when the process stops
  */
 public record ManagerConfig(
@@ -52,6 +54,7 @@ public record ManagerConfig(
         long freeSpaceMinBytes,
         Supplier<EventLoops> eventLoops,
         GatewayConfig gateway,
+        TlsConfig tls,
         long stopTimeoutMillis) {
 
     private static final LivenessLimits DEFAULT_LIVENESS = new LivenessLimits(500, 3_000, 60_000);
@@ -96,6 +99,7 @@ public record ManagerConfig(
                 64L << 20,
                 () -> EventLoops.start(1, "manager-loop"),
                 GatewayConfig.DEFAULTS,
+                TlsConfig.OFF,
                 3_000);
     }
 
@@ -147,6 +151,11 @@ public record ManagerConfig(
         return with(copy -> copy.eventLoops = loops);
     }
 
+    /** The same with other TLS settings. */
+    public ManagerConfig withTls(TlsConfig settings) {
+        return with(copy -> copy.tls = settings);
+    }
+
     private ManagerConfig with(Consumer<Copy> change) {
         Copy copy = new Copy(this);
         change.accept(copy);
@@ -166,6 +175,7 @@ public record ManagerConfig(
         private int electionTimeoutMinMillis;
         private int electionTimeoutMaxMillis;
         private Supplier<EventLoops> eventLoops;
+        private TlsConfig tls;
 
         Copy(ManagerConfig original) {
             this.original = original;
@@ -179,6 +189,7 @@ public record ManagerConfig(
             this.electionTimeoutMinMillis = original.electionTimeoutMinMillis;
             this.electionTimeoutMaxMillis = original.electionTimeoutMaxMillis;
             this.eventLoops = original.eventLoops;
+            this.tls = original.tls;
         }
 
         ManagerConfig toConfig() {
@@ -198,6 +209,7 @@ public record ManagerConfig(
                     original.freeSpaceMinBytes,
                     eventLoops,
                     original.gateway,
+                    tls,
                     original.stopTimeoutMillis);
         }
     }

@@ -1,5 +1,6 @@
 package io.ringkv.manager.main;
 
+import io.grpc.netty.NettyServerBuilder;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -52,6 +53,7 @@ import io.ringkv.process.address.ManagerDiscovery;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
@@ -69,6 +71,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -108,6 +111,7 @@ public final class ManagerProcess implements AutoCloseable {
     private final ManagerAddressBook book = new ManagerAddressBook();
     private final Health health = new Health();
     private final Gateway gateway;
+    private final ProcessTls tls;
     private final boolean hasMoved;
     private volatile boolean stopsCleanly;
     private volatile @Nullable ManagerRecord address;
@@ -116,6 +120,7 @@ public final class ManagerProcess implements AutoCloseable {
             throws IOException {
         this.config = config;
         this.closing = closing;
+        this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
         SecureRandom random = new SecureRandom();
         this.directory = closing.add(DataDirectory.open(
                 config.dataDirectory(),
@@ -135,7 +140,7 @@ public final class ManagerProcess implements AutoCloseable {
             ProcessSettings.checkReachableFrom(config.join(), "manager", config.advertiseHost());
         }
         RunMarker marker = RunMarker.look(directory.path(), config.bootIds().bootId());
-        this.loops = closing.add(config.eventLoops().get());
+        this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
         if (hasMoved && former != null && known != null) {
             FormerAddress.checkVacated(
                     former.client(), "Manager " + known.label(), known.id().value(), loops);
@@ -258,7 +263,8 @@ public final class ManagerProcess implements AutoCloseable {
         return RatisSettings.defaults(
                         directory.resolve(LOG_DIRECTORY), directory.resolve("removed"), config.listenHost(), port)
                 .withElectionTimeoutMillis(config.electionTimeoutMinMillis(), config.electionTimeoutMaxMillis())
-                .withFreeSpaceMinBytes(config.freeSpaceMinBytes());
+                .withFreeSpaceMinBytes(config.freeSpaceMinBytes())
+                .withTls(tls.raft());
     }
 
     private void openPorts(Ports ports, Membership membership) {
@@ -281,8 +287,8 @@ public final class ManagerProcess implements AutoCloseable {
                 () -> new GroupId(UUID.randomUUID()),
                 channels,
                 worker);
-        Listener peer = listen("peer", ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES);
-        Listener client = listen("client", ports.client(), Limits.MAX_FRAME_BYTES);
+        Listener peer = listen("peer", ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES, tls::securePeerPort);
+        Listener client = listen("client", ports.client(), Limits.MAX_FRAME_BYTES, tls::secureClientPort);
         address = new ManagerRecord(
                 directory.identity().id(),
                 config.label().isEmpty() ? "m" : config.label(),
@@ -301,8 +307,8 @@ public final class ManagerProcess implements AutoCloseable {
                             ErrorCode.OVERLOADED, ANSWER_QUEUE + " queries are already queued, which is the limit");
                 });
         closing.add(() -> Threads.interrupt(answers));
-        ClusterService cluster = closing.add(
-                new ClusterService(control, members, maps, selfDescription::identity, loops.next(), channels));
+        ClusterService cluster =
+                closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
         peer.serve(new CoordinationService(control, members, new JoinPreparation(membership, addresses::write, worker))
                 .bindService());
@@ -366,7 +372,8 @@ public final class ManagerProcess implements AutoCloseable {
                 Runtime.getRuntime().maxMemory(),
                 loops,
                 maps,
-                health);
+                health,
+                tls);
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
         // A standby is no member of the group, so it knows no leader.
         health.addReadiness(
@@ -396,8 +403,8 @@ public final class ManagerProcess implements AutoCloseable {
         return new HostPort(config.advertiseHost(), port).toString();
     }
 
-    private Listener listen(String portName, int port, int messageBytesMax) {
-        return closing.add(Listener.listen(portName, config.listenHost(), port, messageBytesMax, loops));
+    private Listener listen(String portName, int port, int messageBytesMax, Consumer<NettyServerBuilder> secure) {
+        return closing.add(Listener.listen(portName, config.listenHost(), port, messageBytesMax, loops, secure));
     }
 
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */
@@ -415,7 +422,12 @@ public final class ManagerProcess implements AutoCloseable {
         return gateway;
     }
 
+    private ProcessIdentity identity() {
+        return selfDescription.identity().toBuilder().setTls(tls.status()).build();
+    }
+
     private void sample(Samples samples) {
+        tls.sample(samples);
         ProcessIdentity own = selfDescription.identity();
         samples.process(
                 "manager", self().label(), own.getDiskFreeBytes(), own.getDiskTotalBytes(), own.getLossesCount());

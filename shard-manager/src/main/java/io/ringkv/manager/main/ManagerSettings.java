@@ -14,6 +14,7 @@ import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
+import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.nio.file.Path;
@@ -224,7 +225,7 @@ public final class ManagerSettings {
 
     /** All settings, in the order of the configuration file. */
     public static Settings all() {
-        return ALL.plus(GatewayConfig.SETTINGS);
+        return ALL.plus(GatewayConfig.SETTINGS).plus(TlsConfig.SETTINGS);
     }
 
     /**
@@ -254,6 +255,7 @@ public final class ManagerSettings {
                 config.get(FREE_SPACE_MIN).bytes(),
                 () -> EventLoops.start(config.get(EVENT_LOOP_THREADS), "manager-loop"),
                 GatewayConfig.of(config),
+                TlsConfig.of(config),
                 config.get(STOP_TIMEOUT).toMillis());
     }
 

@@ -22,6 +22,7 @@ import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
+import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
@@ -93,9 +94,9 @@ public final class GroupRecovery implements AutoCloseable {
                 ? SurvivorLog.NONE
                 : SurvivorLog.read(
                         GroupDirectory.of(data.resolve(LOG_DIRECTORY), oldGroup).path());
-        ServerSurvey servers = new ServerSurvey(
-                new RecoveryCalls(closing.add(EventLoops.start(1, "manager-recovery")), request.timeout()),
-                identity.cluster());
+        EventLoops loops = closing.add(ProcessTls.forCommand(request.config().tls()))
+                .outgoing(closing.add(EventLoops.start(1, "manager-recovery")));
+        ServerSurvey servers = new ServerSurvey(new RecoveryCalls(loops, request.timeout()), identity.cluster());
         Survey survey = servers.read(seeds(data, survivor.state()));
 
         GroupPlanner planner = new GroupPlanner(survey, survivor);

@@ -2,6 +2,8 @@ package io.ringkv.cli.cluster;
 
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.TlsFlags;
+import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -27,6 +29,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Implements {@code ringkv cluster bootstrap}, which creates a cluster. Repeating it changes nothing. */
@@ -71,6 +74,9 @@ public final class BootstrapCommand extends RingKvTask {
     @Option(names = "--timeout", paramLabel = "TIME", description = "How long to wait for the managers. Default: 60s.")
     private Duration timeout = Duration.ofSeconds(60);
 
+    @Mixin
+    private final TlsFlags tls = new TlsFlags();
+
     @Override
     protected int run(Console console) throws InterruptedException {
         List<HostPort> addresses = HostPort.parseList(managers);
@@ -80,7 +86,8 @@ public final class BootstrapCommand extends RingKvTask {
                         .setShards(atLeast("--shards", shards, 0))
                         .setReplicationFactor(atLeast("--replication-factor", replicationFactor, 0)));
         addresses.forEach(address -> request.addManagerAddresses(address.toString()));
-        try (EventLoops loops = EventLoops.start(1, "ringkv-bootstrap");
+        try (EventLoops loops = ClientTls.apply(
+                        tls.resolve(context().environment()), () -> EventLoops.start(1, "ringkv-bootstrap"));
                 ChannelCache channels = new ChannelCache(loops, CHANNELS_MAX)) {
             print(console, ask(channels, addresses, request.build(), console));
         }

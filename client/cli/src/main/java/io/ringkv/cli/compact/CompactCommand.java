@@ -101,7 +101,7 @@ public final class CompactCommand extends ClientCommand {
     private void compact(List<ServerCompaction> servers, Console console) {
         ProgressLine progress = new ProgressLine(context().errTerminal(), console::draw);
         long total = servers.stream().mapToLong(ServerCompaction::replicas).sum();
-        try (EventLoops loops = EventLoops.start(1, "ringkv-compact");
+        try (EventLoops loops = startLoops("ringkv-compact");
                 ChannelCache channels = new ChannelCache(loops, 1)) {
             long done = 0;
             for (ServerCompaction each : servers) {

@@ -50,7 +50,7 @@ public final class AcknowledgeLossCommand extends ClientCommand {
         List<ReportedLoss> losses = reported(client).stream()
                 .filter(reported -> shard == null || reported.loss().getShard() == shard)
                 .toList();
-        try (EventLoops loops = EventLoops.start(1, "ringkv-acknowledge");
+        try (EventLoops loops = startLoops("ringkv-acknowledge");
                 ChannelCache channels = new ChannelCache(loops, 1)) {
             for (ReportedLoss loss : losses) {
                 acknowledge(loss, channels);

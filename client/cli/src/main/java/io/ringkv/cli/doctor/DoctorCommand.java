@@ -15,10 +15,12 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ServerSuspicion;
+import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -77,13 +79,18 @@ public final class DoctorCommand extends ClientCommand {
         try {
             ClusterView view = new ClusterView(
                     client.blocking().status(ReadOptions.defaults().withTimeout(timeout())));
-            return ClusterChecks.of(view, suspicions(client), managers(view));
+            Map<String, ProcessIdentity> managers = managers(view);
+            List<DoctorFinding> findings = new ArrayList<>(ClusterChecks.of(view, suspicions(client), managers));
+            findings.addAll(TlsChecks.of(view, managers).findings(Instant.now()));
+            return findings;
         } catch (RingKvException e) {
             return List.of(DoctorFinding.failure(
                     "cluster",
                     String.valueOf(e.getMessage()),
                     "The state of the cluster is unknown.",
-                    "Start the cluster's processes, or give their addresses with --endpoints HOST:PORT."));
+                    FailureStatus.isTlsMismatch(e)
+                            ? "Check --tls-ca and the certificates; see docs/security.md."
+                            : "Start the cluster's processes, or give their addresses with --endpoints HOST:PORT."));
         }
     }
 
@@ -105,7 +112,7 @@ public final class DoctorCommand extends ClientCommand {
             }
         }
         Map<String, ProcessIdentity> managers = new TreeMap<>();
-        try (ProcessProbe probe = new ProcessProbe(List.copyOf(labels.keySet()))) {
+        try (ProcessProbe probe = new ProcessProbe(List.copyOf(labels.keySet()), startLoops("ringkv-probe"))) {
             probe.identify(Math.min(MANAGER_TIMEOUT_MILLIS, timeout().toMillis()))
                     .forEach((address, identity) ->
                             identity.ifPresent(found -> managers.put(String.valueOf(labels.get(address)), found)));

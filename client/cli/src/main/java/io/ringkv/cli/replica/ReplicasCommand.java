@@ -49,7 +49,7 @@ public final class ReplicasCommand extends ClientCommand {
         Map<String, @Nullable Object> document = Console.document();
         ByteText.putKey(document, keyBytes);
         List<KeyReplica> replicas;
-        try (EventLoops loops = EventLoops.start(1, "ringkv-replicas");
+        try (EventLoops loops = startLoops("ringkv-replicas");
                 // During a move a shard has one more voter.
                 ChannelCache channels = new ChannelCache(loops, Limits.MAX_REPLICATION_FACTOR + 1)) {
             ReplicaReader reader = new ReplicaReader(channels, client.shardMap().join(), timeout());

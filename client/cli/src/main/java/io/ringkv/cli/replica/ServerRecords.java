@@ -22,6 +22,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The records that the replicas of one running server store, merged in key order. Used by one thread. */
@@ -34,13 +35,22 @@ public final class ServerRecords implements ExportOutput.Source {
     private final List<ShardRecord> shards;
     private final ScanOp firstPage;
     private final Duration timeout;
+    private final Supplier<EventLoops> starting;
 
     /**
      * @param name label or id of the server
      * @param shard null for all shards that the server holds
+     * @param starting starts the loops for each read
      * @throws RingKvException if there is no such server, or it does not hold the shard
      */
-    public ServerRecords(ShardMap map, String name, @Nullable Integer shard, Bytes prefix, Duration timeout) {
+    public ServerRecords(
+            ShardMap map,
+            String name,
+            @Nullable Integer shard,
+            Bytes prefix,
+            Duration timeout,
+            Supplier<EventLoops> starting) {
+        this.starting = starting;
         this.map = map;
         this.timeout = timeout;
         ServerRecord named = map.servers().stream()
@@ -69,7 +79,7 @@ public final class ServerRecords implements ExportOutput.Source {
 
     @Override
     public void read(ExportOutput.Sink sink) throws IOException {
-        try (EventLoops loops = EventLoops.start(1, "ringkv-dump");
+        try (EventLoops loops = starting.get();
                 ChannelCache channels = new ChannelCache(loops, 1)) {
             ReplicaReader reader = new ReplicaReader(channels, map, timeout);
             Queue<Cursor> cursors = new PriorityQueue<>(

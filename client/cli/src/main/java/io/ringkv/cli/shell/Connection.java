@@ -3,10 +3,12 @@ package io.ringkv.cli.shell;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +18,7 @@ public final class Connection implements AutoCloseable {
     private final Function<ClientOptions, RingKvClient> connector;
     private final ClientOptions.Builder options;
     private final Duration timeout;
+    private final Optional<TlsOptions> tls;
     private volatile String endpoints;
     private volatile @Nullable RingKvClient client;
 
@@ -33,6 +36,7 @@ public final class Connection implements AutoCloseable {
         this.connector = connector;
         this.options = options;
         this.timeout = timeout;
+        this.tls = options.build().tls();
         this.endpoints = endpointsOf(options.build());
         this.client = client;
     }
@@ -44,6 +48,10 @@ public final class Connection implements AutoCloseable {
     /** The endpoints of the current connection, or of the last one. */
     String endpoints() {
         return endpoints;
+    }
+
+    Optional<TlsOptions> tls() {
+        return tls;
     }
 
     Duration timeout() {

@@ -3,6 +3,7 @@ package io.ringkv.cli.shell;
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.ConnectionOptions;
 import io.ringkv.cli.Main;
+import io.ringkv.cli.TlsFlags;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.shell.LineParser.Call;
 import io.ringkv.client.Bytes;
@@ -155,6 +156,7 @@ final class Interpreter {
         if (commands == null) {
             Map<String, String> environment = new HashMap<>(context.environment());
             environment.put(ConnectionOptions.ENDPOINTS_VARIABLE, connection.endpoints());
+            TlsFlags.export(connection.tls(), environment);
             commands = Main.commandLine(new CliContext(
                     inputIsFree ? context.in() : noInput,
                     new UntilCancelled(context.out(), true),
@@ -171,6 +173,7 @@ final class Interpreter {
     /** A command gets its own client if it names another cluster, or wants several, as benchmarks do. */
     private RingKvClient client(ClientOptions options) {
         if (Connection.endpointsOf(options).equals(connection.endpoints())
+                && options.tls().equals(connection.tls())
                 && options.eventLoops().isEmpty()) {
             return connection.client();
         }

@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.ringkv.cli.status.ProcessProbe;
 import io.ringkv.client.ReadOptions;
+import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
@@ -11,6 +12,7 @@ import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.util.Comparator;
 import java.util.List;
@@ -164,7 +166,8 @@ final class ShellWords {
         if (address == null) {
             return Optional.empty();
         }
-        try (ProcessProbe probe = new ProcessProbe(List.of(address))) {
+        try (ProcessProbe probe = new ProcessProbe(
+                List.of(address), ClientTls.apply(connection.tls(), () -> EventLoops.start(1, "ringkv-probe")))) {
             return probe.identify(connection.timeout().toMillis())
                     .getOrDefault(address, Optional.empty())
                     .filter(ProcessIdentity::hasServer)

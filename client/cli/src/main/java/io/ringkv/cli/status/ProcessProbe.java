@@ -20,9 +20,10 @@ public final class ProcessProbe implements AutoCloseable {
     private final EventLoops loops;
     private final ChannelCache channels;
 
-    public ProcessProbe(List<HostPort> addresses) {
+    /** Takes over the loops, and closes them. */
+    public ProcessProbe(List<HostPort> addresses, EventLoops loops) {
         this.addresses = addresses;
-        this.loops = EventLoops.start(1, "ringkv-probe");
+        this.loops = loops;
         this.channels = new ChannelCache(loops, Math.max(1, addresses.size()));
     }
 

@@ -95,7 +95,7 @@ public final class WaitCommand extends ClientCommand {
             case REPLICATED -> await(client, console, (view, requestTimeout) -> replicated(view));
             case BALANCED -> await(client, console, (view, requestTimeout) -> balanced(client, view, requestTimeout));
             case JOINED -> {
-                try (ProcessProbe probe = new ProcessProbe(HostPort.parseList(members))) {
+                try (ProcessProbe probe = new ProcessProbe(HostPort.parseList(members), startLoops("ringkv-probe"))) {
                     yield await(console, leftNanos -> missing(client, probe, requestTimeout(leftNanos)));
                 }
             }

@@ -118,7 +118,8 @@ final class EndpointRotation {
     /** Returns an exception that explains why there is no map. */
     RingKvException explain() {
         for (RingKvException problem : problems.values()) {
-            if (problem.code() == ErrorCode.WRONG_CLUSTER) {
+            if (problem.code() == ErrorCode.WRONG_CLUSTER
+                    || (!reachedWithoutMap && FailureStatus.isTlsMismatch(problem))) {
                 return problem;
             }
         }

@@ -93,7 +93,8 @@ public final class ClientCore {
         SecureRandom secure = new SecureRandom();
         ClientId client = new ClientId(secure.nextLong() | 1, secure.nextLong());
         RandomGenerator random = new SplittableRandom(secure.nextLong());
-        EventLoops loops = options.eventLoops().orElseGet(() -> EventLoops.start(1, "ringkv-client"));
+        EventLoops loops = ClientTls.apply(
+                options.tls(), () -> options.eventLoops().orElseGet(() -> EventLoops.start(1, "ringkv-client")));
         ClientCore core = new ClientCore(options, loops, random, client);
         core.loop.execute(CallbackThreads::addCurrent);
         core.loop.execute(core.subscription::start);

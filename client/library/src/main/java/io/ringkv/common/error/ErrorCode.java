@@ -61,6 +61,11 @@ public enum ErrorCode {
             123,
             "The session token is malformed or belongs to another cluster.",
             "Start with a new, empty session file."),
+    TLS_FILE_INVALID(
+            130,
+            CONFIG,
+            "A certificate, private key or CA file cannot be used.",
+            "Correct the file; ringkv tls init creates valid ones."),
     UNSUPPORTED_LIBRARY(
             150,
             CONFIG,
@@ -220,6 +225,17 @@ public enum ErrorCode {
             821,
             "A majority of the shard's replicas is not available.",
             "Restart the servers that are down; if their data is lost, run ringkv recover plan."),
+    TLS_HANDSHAKE_FAILED(
+            830,
+            ExitCode.FORBIDDEN,
+            "One side did not accept the other's certificate, or the port does not use TLS.",
+            "Check the CA, the dates and host names of the certificates, and the server's log."),
+    TLS_REQUIRED(
+            831,
+            ExitCode.FORBIDDEN,
+            GrpcStatus.PERMISSION_DENIED,
+            "The port accepts only TLS, but the client sent plaintext.",
+            "Give the certificate of the cluster's CA, with --tls-ca or ClientOptions."),
 
     OUTCOME_UNKNOWN(
             900,

@@ -8,8 +8,8 @@ import io.ringkv.common.limit.Limits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Opens gRPC channels whose settings match those of the listeners. Channels are plaintext, and gRPC does not retry,
- * buffer or compress, because higher layers decide that.
+ * Opens gRPC channels whose settings match those of the listeners. A channel uses TLS if its loops do. gRPC does
+ * not retry, buffer or compress, because higher layers decide that.
  */
 public final class Channels {
 
@@ -43,7 +43,7 @@ public final class Channels {
             HostNameResolver resolver = new HostNameResolver(address, lookup, where.next());
             builder.nameResolverFactory(resolver).intercept(resolver);
         }
-        return builder.usePlaintext()
+        return (loops.tls() == null ? builder.usePlaintext() : builder.sslContext(loops.tls()))
                 .directExecutor()
                 .disableRetry()
                 // A proxy configured for the JVM is meant for the web.

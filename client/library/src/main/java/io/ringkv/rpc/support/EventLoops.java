@@ -5,10 +5,12 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Netty event loops of a process. Every incoming and outgoing connection is assigned to one of them, and callbacks
@@ -23,8 +25,14 @@ public final class EventLoops implements AutoCloseable {
 
     private final EventLoopGroup group;
     private final ChannelFactory<NioSocketChannel> connections;
+    private final @Nullable SslContext tls;
 
     private EventLoops(EventLoopGroup group, ChannelFactory<NioSocketChannel> connections) {
+        this(group, connections, null);
+    }
+
+    private EventLoops(EventLoopGroup group, ChannelFactory<NioSocketChannel> connections, @Nullable SslContext tls) {
+        this.tls = tls;
         this.group = group;
         this.connections = connections;
     }
@@ -80,6 +88,19 @@ public final class EventLoops implements AutoCloseable {
     /** Makes outgoing connections on these loops. */
     public ChannelFactory<NioSocketChannel> connections() {
         return connections;
+    }
+
+    /**
+     * Returns a view of the same threads whose outgoing connections use TLS. Applications set {@code ClientOptions.tls}
+     * instead.
+     */
+    public EventLoops withTls(SslContext context) {
+        return new EventLoops(group, connections, context);
+    }
+
+    @Nullable
+    SslContext tls() {
+        return tls;
     }
 
     /** Shuts the threads down without waiting. May be called on an event loop. */

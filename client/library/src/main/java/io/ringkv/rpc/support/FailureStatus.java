@@ -5,14 +5,20 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.ProtoUtils;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslClosedEngineException;
+import io.netty.handler.ssl.SslHandshakeTimeoutException;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.Failure;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
+import java.nio.channels.ClosedChannelException;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +35,9 @@ public final class FailureStatus {
 
     /** Name of the detail that says what lies behind a failed call. */
     public static final String REASON = "reason";
+
+    /** What a port that requires TLS tells a plaintext client, in the HTTP/2 frame that ends the connection. */
+    public static final String TLS_REQUIRED = "the port requires TLS";
 
     private FailureStatus() {}
 
@@ -101,7 +110,8 @@ public final class FailureStatus {
         Throwable root = rootOf(call.getStatus());
         boolean isUnsent = root instanceof ConnectException
                 || root instanceof NoRouteToHostException
-                || root instanceof UnknownHostException;
+                || root instanceof UnknownHostException
+                || tlsFailureOf(call.getStatus()) instanceof SSLHandshakeException;
         Status.Code status = call.getStatus().getCode();
         return !isUnsent && (status == Status.Code.UNAVAILABLE || status == Status.Code.CANCELLED);
     }
@@ -113,6 +123,21 @@ public final class FailureStatus {
             return fromMessage(failure);
         }
         String reason = reasonOf(status);
+        if (reason.contains(TLS_REQUIRED)) {
+            return RingKvException.builder(ErrorCode.TLS_REQUIRED)
+                    .sentence("The port requires TLS")
+                    .detail(REASON, TLS_REQUIRED)
+                    .build();
+        }
+        SSLException tls = tlsFailureOf(status);
+        if (tls != null) {
+            String problem = tls instanceof NotSslRecordException ? "the port does not use TLS" : reason;
+            return RingKvException.builder(ErrorCode.TLS_HANDSHAKE_FAILED)
+                    .sentence("The TLS handshake failed")
+                    .reason(problem)
+                    .detail(REASON, problem)
+                    .build();
+        }
         RingKvException.Builder builder = RingKvException.builder(
                         isTooLarge(status) ? ErrorCode.FRAME_TOO_LARGE : codeOf(status.getCode()))
                 .sentence("The call ended with gRPC status " + status.getCode())
@@ -121,6 +146,23 @@ public final class FailureStatus {
             builder.detail(REASON, reason);
         }
         return builder.build();
+    }
+
+    /** A connection that was closed, or whose handshake took too long, says nothing about certificates. */
+    private static @Nullable SSLException tlsFailureOf(Status status) {
+        for (Throwable cause = status.getCause(); cause != null; cause = cause.getCause()) {
+            if (cause instanceof SSLException tls) {
+                boolean isClosed =
+                        tls instanceof SslClosedEngineException || rootOf(status) instanceof ClosedChannelException;
+                return isClosed || tls instanceof SslHandshakeTimeoutException ? null : tls;
+            }
+        }
+        return null;
+    }
+
+    /** Whether a call failed because of certificates, or because only one side uses TLS. */
+    public static boolean isTlsMismatch(RingKvException failure) {
+        return failure.code() == ErrorCode.TLS_REQUIRED || failure.code() == ErrorCode.TLS_HANDSHAKE_FAILED;
     }
 
     /** gRPC uses the status of overload for this, although the message will not fit on a later attempt either. */

@@ -79,7 +79,7 @@ public record HostPort(String host, int port) {
         String scheme = stripped.substring(0, end);
         if (scheme.equalsIgnoreCase("https")) {
             // Dropping the scheme would send in plain text what the user expects to be encrypted.
-            throw invalid(text, "asks for TLS, which RingKV does not support");
+            throw invalid(text, "asks for TLS, which is turned on by giving a CA and not by the address");
         }
         if (!scheme.equalsIgnoreCase("http")) {
             throw invalid(text, "has a scheme other than http");

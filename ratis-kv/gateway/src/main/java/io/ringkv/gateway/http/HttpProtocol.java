@@ -121,7 +121,7 @@ public final class HttpProtocol implements Protocol {
         }
         return RingKvException.builder(ErrorCode.MALFORMED_FRAME)
                 .sentence("The request is not valid HTTP/1.1: " + Failures.quoted(String.valueOf(cause.getMessage())))
-                .advice("This is the HTTP port, without TLS; check the port number and the URL's encoding")
+                .advice("This is the HTTP port; check the port number, the URL's encoding, and whether TLS is on")
                 .build();
     }
 

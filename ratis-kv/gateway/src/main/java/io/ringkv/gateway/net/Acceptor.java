@@ -10,6 +10,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.ConnectionBudget;
 import io.ringkv.process.rpc.LimitedServerChannel;
+import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.EventLoops;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -47,6 +48,7 @@ public final class Acceptor implements AutoCloseable {
     private final EventLoops serving;
     private final MemoryLimit memory;
     private final int depth;
+    private final ProcessTls tls;
     private final List<Channel> sockets = new CopyOnWriteArrayList<>();
     private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
@@ -56,7 +58,8 @@ public final class Acceptor implements AutoCloseable {
      * @param serving exactly one loop, whose shutdown closes the connections
      * @param depth the most unanswered requests of a connection
      */
-    public Acceptor(EventLoops listening, EventLoops serving, MemoryLimit memory, int depth) {
+    public Acceptor(EventLoops listening, EventLoops serving, MemoryLimit memory, int depth, ProcessTls tls) {
+        this.tls = tls;
         this.listening = listening;
         this.serving = serving;
         this.memory = memory;
@@ -107,7 +110,9 @@ public final class Acceptor implements AutoCloseable {
             connections.remove(connection);
             open.decrementAndGet();
         });
-        if (open.incrementAndGet() > PORT_CONNECTIONS) {
+        boolean isTooMany = open.incrementAndGet() > PORT_CONNECTIONS;
+        tls.secure(channel, isTooMany, connection::refuse);
+        if (isTooMany) {
             connection.refuse(new RingKvException(
                     ErrorCode.TOO_MANY_CONNECTIONS,
                     "The port has reached its limit of " + PORT_CONNECTIONS + " connections"));

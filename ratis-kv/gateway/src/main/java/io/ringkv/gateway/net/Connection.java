@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.netty.handler.ssl.SslHandler;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.IOException;
@@ -244,7 +245,12 @@ public final class Connection extends ChannelInboundHandlerAdapter {
             close();
         } else if (!lingering) {
             lingering = true;
-            var unused = duplex.shutdownOutput();
+            SslHandler tls = channel.pipeline().get(SslHandler.class);
+            var unused = tls == null
+                    ? duplex.shutdownOutput()
+                    : tls.closeOutbound().addListener(notified -> {
+                        var unusedFuture = duplex.shutdownOutput();
+                    });
         }
     }
 

@@ -53,7 +53,7 @@ public final class LineReader {
         if (HTTP_REQUEST.matcher(line).matches() || line.chars().anyMatch(c -> c < ' ' && c != '\t')) {
             throw RingKvException.builder(ErrorCode.MALFORMED_FRAME)
                     .sentence("The line is an HTTP request or has control characters")
-                    .advice("This is the " + portName + " port, without TLS; check the port number")
+                    .advice("This is the " + portName + " port; check the port number, and whether TLS is on")
                     .build();
         }
         return line;

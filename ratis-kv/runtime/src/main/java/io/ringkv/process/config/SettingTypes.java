@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.StringJoiner;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** The usual types of settings. Bounds are inclusive. */
 public final class SettingTypes {
@@ -65,6 +66,17 @@ public final class SettingTypes {
     /** Any text, also none. */
     public static SettingType<String> text() {
         return new Simple<>(Function.identity(), Function.identity(), "text");
+    }
+
+    /** One of these words, in any case. */
+    public static SettingType<String> oneOf(String... words) {
+        return new Simple<>(
+                text -> Stream.of(words)
+                        .filter(text::equalsIgnoreCase)
+                        .findFirst()
+                        .orElseThrow(() -> new IllegalArgumentException("it is unknown")),
+                Function.identity(),
+                "one of " + String.join(", ", words));
     }
 
     /** The name of a process or a zone, or none. */

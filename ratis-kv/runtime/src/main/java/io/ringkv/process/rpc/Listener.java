@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -59,13 +60,20 @@ public final class Listener implements AutoCloseable {
     private final ArrivalLimit arrivals;
     private final Server server;
 
-    private Listener(String host, int port, int messageBytesMax, EventLoops loops) throws IOException {
+    private Listener(String host, int port, int messageBytesMax, EventLoops loops, Consumer<NettyServerBuilder> tls)
+            throws IOException {
         this.arrivals = new ArrivalLimit(loops.group(), REQUEST_MILLIS_MAX);
-        this.server = builder(new InetSocketAddress(host, port), loops)
-                .maxInboundMessageSize(messageBytesMax)
+        NettyServerBuilder builder = builder(new InetSocketAddress(host, port), loops);
+        tls.accept(builder);
+        this.server = builder.maxInboundMessageSize(messageBytesMax)
                 .fallbackHandlerRegistry(registry)
                 .build()
                 .start();
+    }
+
+    /** Binds a plaintext port. */
+    public static Listener listen(String name, String host, int port, int messageBytesMax, EventLoops loops) {
+        return listen(name, host, port, messageBytesMax, loops, builder -> {});
     }
 
     /**
@@ -73,11 +81,18 @@ public final class Listener implements AutoCloseable {
      *
      * @param name name of the port, for error messages
      * @param messageBytesMax a longer message ends its call without being read
+     * @param tls secures the port
      * @throws RingKvException {@code PORT_IN_USE} if it cannot be listened on
      */
-    public static Listener listen(String name, String host, int port, int messageBytesMax, EventLoops loops) {
+    public static Listener listen(
+            String name,
+            String host,
+            int port,
+            int messageBytesMax,
+            EventLoops loops,
+            Consumer<NettyServerBuilder> tls) {
         try {
-            return new Listener(host, port, messageBytesMax, loops);
+            return new Listener(host, port, messageBytesMax, loops, tls);
         } catch (IOException e) {
             throw new RingKvException(
                     ErrorCode.PORT_IN_USE, "Cannot listen on the " + name + " port " + host + ":" + port, e);

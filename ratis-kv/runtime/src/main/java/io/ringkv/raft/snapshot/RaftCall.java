@@ -2,6 +2,7 @@ package io.ringkv.raft.snapshot;
 
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.function.Supplier;
 import org.apache.ratis.thirdparty.io.grpc.CallOptions;
 import org.apache.ratis.thirdparty.io.grpc.ClientCall;
 import org.apache.ratis.thirdparty.io.grpc.ManagedChannel;
@@ -23,10 +24,9 @@ final class RaftCall<Q, R> implements AutoCloseable {
     private @Nullable StatusException end;
     private boolean finished;
 
-    RaftCall(String target, MethodDescriptor<Q, R> method, Metadata headers) {
-        channel = NettyChannelBuilder.forTarget(target)
+    RaftCall(Supplier<NettyChannelBuilder> target, MethodDescriptor<Q, R> method, Metadata headers) {
+        channel = target.get()
                 .proxyDetector(address -> null)
-                .usePlaintext()
                 .disableRetry()
                 .directExecutor()
                 .build();

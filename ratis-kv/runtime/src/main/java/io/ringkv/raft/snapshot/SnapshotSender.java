@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -15,6 +16,7 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,11 +43,11 @@ public final class SnapshotSender {
 
     private final LogAppender appender;
     private final FollowerInfo follower;
-    private final String target;
+    private final Supplier<NettyChannelBuilder> target;
     private final TransferRate rate;
 
-    /** @param target the gRPC target of the follower's Raft port */
-    public SnapshotSender(LogAppender appender, String target, TransferRate rate) {
+    /** @param target begins a channel to the follower's Raft port */
+    public SnapshotSender(LogAppender appender, Supplier<NettyChannelBuilder> target, TransferRate rate) {
         this.appender = appender;
         this.follower = appender.getFollower();
         this.target = target;

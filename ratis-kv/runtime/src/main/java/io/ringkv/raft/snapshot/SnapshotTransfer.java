@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.FileChunkProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -22,6 +23,7 @@ import org.apache.ratis.server.storage.FileInfo;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.grpc.Metadata;
 import org.apache.ratis.thirdparty.io.grpc.StatusException;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +51,7 @@ final class SnapshotTransfer implements Callable<Void> {
     private final boolean joining;
     private final SnapshotInfo snapshot;
     private final FileInfo file;
-    private final String target;
+    private final Supplier<NettyChannelBuilder> target;
     private final TransferRate rate;
     private final OutgoingSnapshots outgoing;
     private final InstallSnapshotRequestProto template;
@@ -62,7 +64,11 @@ final class SnapshotTransfer implements Callable<Void> {
 
     /** @throws IOException if this member no longer leads */
     SnapshotTransfer(
-            LogAppender appender, SnapshotInfo snapshot, String target, TransferRate rate, OutgoingSnapshots outgoing)
+            LogAppender appender,
+            SnapshotInfo snapshot,
+            Supplier<NettyChannelBuilder> target,
+            TransferRate rate,
+            OutgoingSnapshots outgoing)
             throws IOException {
         this.division = appender.getServer();
         this.follower = appender.getFollower();

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.RaftTls;
 import java.net.SocketAddress;
 import java.util.Collections;
 import java.util.Comparator;
@@ -65,8 +66,8 @@ final class ConnectionLimits {
         this.callsMax = callsMax;
     }
 
-    NettyServerBuilder applyTo(NettyServerBuilder builder) {
-        return builder.protocolNegotiator(new Negotiator()).intercept(this::count);
+    NettyServerBuilder applyTo(NettyServerBuilder builder, RaftTls tls) {
+        return builder.protocolNegotiator(new Negotiator(tls)).intercept(this::count);
     }
 
     private synchronized boolean admit(Connection connection) {
@@ -128,6 +129,11 @@ final class ConnectionLimits {
     /** The only hook that sees a connection before its handshake without replacing gRPC's event loops. */
     private final class Negotiator implements ProtocolNegotiator {
         private final ProtocolNegotiator plaintext = InternalProtocolNegotiators.serverPlaintext();
+        private final RaftTls tls;
+
+        Negotiator(RaftTls tls) {
+            this.tls = tls;
+        }
 
         @Override
         public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
@@ -135,7 +141,7 @@ final class ConnectionLimits {
                 @Override
                 public void handlerAdded(ChannelHandlerContext context) {
                     Connection connection = new Connection(context.channel());
-                    context.pipeline().replace(this, null, plaintext.newHandler(grpc));
+                    context.pipeline().replace(this, null, tls.newHandler(grpc));
                     if (admit(connection)) {
                         var unused = context.channel().closeFuture().addListener(closed -> forget(connection));
                     } else {

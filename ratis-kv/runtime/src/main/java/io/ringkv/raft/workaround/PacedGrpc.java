@@ -1,13 +1,17 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.replication.HandoverAppender;
 import io.ringkv.raft.replication.Replicator;
 import io.ringkv.raft.snapshot.SnapshotSender;
 import io.ringkv.raft.snapshot.TransferRate;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.grpc.GrpcConfigKeys;
 import org.apache.ratis.grpc.GrpcFactory;
+import org.apache.ratis.grpc.server.GrpcServices;
+import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
 import org.apache.ratis.server.RaftServer;
@@ -15,6 +19,7 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.statemachine.SnapshotInfo;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +33,7 @@ public final class PacedGrpc implements RpcType {
     private static final String RATE = "ringkv.snapshot.transfer-rate";
     private static final String REPLICATOR = "ringkv.replicator";
     private static final String ADDRESSES = "ringkv.member-addresses";
+    private static final String TLS = "ringkv.tls";
 
     /** Made by Ratis. */
     public PacedGrpc() {}
@@ -44,12 +50,13 @@ public final class PacedGrpc implements RpcType {
 
     /** Creates the parameters for a server that uses this transport, with the given rate limit and port. */
     public static Parameters parameters(
-            TransferRate rate, RaftPort port, Replicator replicator, MemberAddresses addresses) {
+            TransferRate rate, RaftPort port, Replicator replicator, MemberAddresses addresses, RaftTls tls) {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(parameters, port);
         parameters.put(RATE, rate, TransferRate.class);
         parameters.put(REPLICATOR, replicator, Replicator.class);
         parameters.put(ADDRESSES, addresses, MemberAddresses.class);
+        parameters.put(TLS, tls, RaftTls.class);
         return parameters;
     }
 
@@ -57,17 +64,31 @@ public final class PacedGrpc implements RpcType {
         private final TransferRate rate;
         private final Replicator replicator;
         private final MemberAddresses addresses;
+        private final RaftTls tls;
+        private final GrpcServices.Customizer port;
 
         Factory(Parameters parameters, TransferRate rate) {
             super(parameters);
             this.rate = rate;
             this.replicator = parameters.getNonNull(REPLICATOR, Replicator.class);
             this.addresses = parameters.getNonNull(ADDRESSES, MemberAddresses.class);
+            this.tls = parameters.getNonNull(TLS, RaftTls.class);
+            this.port = GrpcConfigKeys.Server.servicesCustomizer(parameters);
+        }
+
+        /** As in Ratis, but with a TLS context that follows the certificate files. */
+        @Override
+        public GrpcServices newRaftServerRpc(RaftServer server) {
+            return GrpcServicesImpl.newBuilder()
+                    .setServer(server)
+                    .setCustomizer(port)
+                    .setServerSslContextForClient(tls.clientContext())
+                    .build();
         }
 
         @Override
         public LogAppender newLogAppender(RaftServer.Division server, LeaderState state, FollowerInfo follower) {
-            String target = addresses.targetOf(follower.getPeer());
+            Supplier<NettyChannelBuilder> target = () -> tls.channelTo(addresses.targetOf(follower.getPeer()));
             return replicator.newAppender(
                     server, state, follower, () -> new Appender(server, state, follower, target, rate));
         }
@@ -85,7 +106,7 @@ public final class PacedGrpc implements RpcType {
                 RaftServer.Division server,
                 LeaderState state,
                 FollowerInfo follower,
-                String target,
+                Supplier<NettyChannelBuilder> target,
                 TransferRate rate) {
             super(server, state, follower);
             this.snapshots = new SnapshotSender(this, target, rate);

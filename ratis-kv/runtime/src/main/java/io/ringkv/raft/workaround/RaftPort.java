@@ -1,6 +1,7 @@
 package io.ringkv.raft.workaround;
 
 import io.ringkv.file.ConnectionBudget;
+import io.ringkv.raft.RaftTls;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -36,10 +37,12 @@ public final class RaftPort implements GrpcServices.Customizer {
             RaftServerProtocolServiceGrpc.getRequestVoteMethod().getFullMethodName(),
             RaftServerProtocolServiceGrpc.getStartLeaderElectionMethod().getFullMethodName());
 
+    private final RaftTls tls;
     private final List<ServerInterceptor> interceptors;
 
     /** @param interceptors see each served call; the last one first */
-    public RaftPort(ServerInterceptor... interceptors) {
+    public RaftPort(RaftTls tls, ServerInterceptor... interceptors) {
+        this.tls = tls;
         this.interceptors = List.of(interceptors);
     }
 
@@ -47,7 +50,7 @@ public final class RaftPort implements GrpcServices.Customizer {
     public NettyServerBuilder customize(NettyServerBuilder builder, EnumSet<GrpcServices.Type> types) {
         interceptors.forEach(builder::intercept);
         return new ConnectionLimits(ConnectionBudget.OF_PROCESS.perRaftPort(), CALLS_MAX)
-                .applyTo(builder)
+                .applyTo(builder, tls)
                 .intercept(RaftPort::refuseOthers)
                 .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)

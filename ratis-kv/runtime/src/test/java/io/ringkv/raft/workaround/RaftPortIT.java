@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.RaftIds;
 import io.ringkv.raft.RaftNodes;
+import io.ringkv.raft.RaftTls;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -136,7 +137,7 @@ class RaftPortIT {
 
     /** Starts a server whose calls stay open. */
     private int serve(ConnectionLimits limits) throws IOException {
-        Server server = limits.applyTo(NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0)))
+        Server server = limits.applyTo(NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0)), RaftTls.OFF)
                 .addService(ServerServiceDefinition.builder(RaftServerProtocolServiceGrpc.SERVICE_NAME)
                         .addMethod(RaftServerProtocolServiceGrpc.getAppendEntriesMethod(), (call, headers) -> {
                             calls.incrementAndGet();

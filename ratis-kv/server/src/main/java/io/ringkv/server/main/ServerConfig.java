@@ -5,6 +5,7 @@ import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.Config;
+import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -44,6 +45,7 @@ import java.util.function.Supplier;
  * @param freshnessMillis how often each replica's staleness bound is refreshed
  * @param disk disk usage at which writes that add data are rejected
  * @param gateway settings of the HTTP, JSON lines and Redis ports
+ * @param tls the TLS settings
  * @param memory how this server divides its memory
  */
 public record ServerConfig(
@@ -69,6 +71,7 @@ public record ServerConfig(
         int freshnessMillis,
         DiskWatermarks disk,
         GatewayConfig gateway,
+        TlsConfig tls,
         MemoryBudget memory) {
     /**
      * One stalled shard must not use up all of a stream's credit, so that the stream keeps working for other shards.
@@ -165,6 +168,7 @@ public record ServerConfig(
                         config.get(ServerSettings.DISK_READ_ONLY),
                         config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()),
                 GatewayConfig.of(config),
+                TlsConfig.of(config),
                 memory);
     }
 

@@ -30,6 +30,7 @@ import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.Traffic;
 import io.ringkv.rpc.Vitals;
@@ -136,12 +137,14 @@ public final class ServerProcess implements AutoCloseable {
     private final ManagerAgent agent;
     private final Health health = new Health();
     private final Gateway gateway;
+    private final ProcessTls tls;
     private volatile ByteString cluster;
 
     private ServerProcess(ServerConfig config, ServerParts parts, CloseStack closing) throws IOException {
         this.config = config;
         this.parts = parts;
         this.closing = closing;
+        this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
         this.directory = closing.add(DataDirectory.open(
                 config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
         ServerIdentity identity = directory.identity();
@@ -151,7 +154,7 @@ public final class ServerProcess implements AutoCloseable {
         Ports ports = Ports.from(config.basePort()).keeping(config.advertiseHost(), former);
         boolean isNewAddress = !ports.on(config.advertiseHost()).equals(former);
         config.checkAddress(isNewAddress);
-        EventLoops loops = closing.add(config.eventLoops().get());
+        EventLoops loops = tls.outgoing(closing.add(config.eventLoops().get()));
         if (isNewAddress && former != null) {
             FormerAddress.checkVacated(
                     former.client(), "Server " + identity.label(), identity.id().value(), loops);
@@ -159,10 +162,10 @@ public final class ServerProcess implements AutoCloseable {
         EventLoop loop = loops.next();
         // Separate from the clients, so that their load does not delay heartbeats.
         EventLoops peerLoops = closing.add(EventLoops.start(1, "server-peers"));
-        Listener clientListener = closing.add(
-                Listener.listen("client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops));
-        Listener peerListener = closing.add(
-                Listener.listen("peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops));
+        Listener clientListener = closing.add(Listener.listen(
+                "client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops, tls::secureClientPort));
+        Listener peerListener = closing.add(Listener.listen(
+                "peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops, tls::securePeerPort));
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
         this.writeBuffers = new WriteBufferBudget(config.memory().writeBufferBytes());
         this.host = startReplicas(identity, ports.raft());
@@ -277,7 +280,8 @@ public final class ServerProcess implements AutoCloseable {
                         config.bootIds(),
                         directory::requireLevel,
                         (reason, cause) -> fail(
-                                new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause))),
+                                new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
+                        tls.raft()),
                 meters));
     }
 
@@ -376,7 +380,8 @@ public final class ServerProcess implements AutoCloseable {
                 config.memory().heapBytes(),
                 loops,
                 maps,
-                health);
+                health,
+                tls);
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
         ServerHealth.addChecks(health, id(), maps, host, disk);
         Gateway opened = closing.add(new Gateway(config.gateway(), owner));
@@ -421,6 +426,7 @@ public final class ServerProcess implements AutoCloseable {
         Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
         return Vitals.newBuilder()
                 .setTraffic(traffic)
+                .setTls(tls.status())
                 .setHttpAddress(gateway.addresses().getOrDefault("http", ""));
     }
 
@@ -432,6 +438,7 @@ public final class ServerProcess implements AutoCloseable {
                 disk.totalBytes(),
                 host.losses().size());
         requests.sample(samples);
+        tls.sample(samples);
         host.node().metrics().sample(samples);
         ServerMetrics.sample(
                 samples, host.reports(), new ProcessHeap(config.memory(), host, writeBuffers).use(), disk.isReadOnly());

@@ -7,6 +7,7 @@ import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
+import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.server.probe.ProbeSettings;
 import java.nio.file.Path;
@@ -360,7 +361,7 @@ public final class ServerSettings {
 
     /** All settings, in the order of the configuration file. */
     public static Settings all() {
-        return ALL.plus(GatewayConfig.SETTINGS);
+        return ALL.plus(GatewayConfig.SETTINGS).plus(TlsConfig.SETTINGS);
     }
 
     /** The number of event loops. By default they get half of the cores; the rest is left to Raft and the stores. */

@@ -196,7 +196,8 @@ public final class RatisReplicaHost implements ReplicaHost {
                         paths.raft().toAbsolutePath(), paths.removed().toAbsolutePath(), config.host(), config.port())
                 .withElectionTimeoutMillis(config.electionTimeoutMinMillis(), config.electionTimeoutMaxMillis())
                 .withFreeSpaceMinBytes(config.freeSpaceMinBytes())
-                .withSnapshotBytesPerSecond(config.snapshotBytesPerSecond());
+                .withSnapshotBytesPerSecond(config.snapshotBytesPerSecond())
+                .withTls(config.tls());
     }
 
     private static ThreadPoolExecutor newControl() {

@@ -3,6 +3,7 @@ package io.ringkv.server.replica;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.BootIdSource;
+import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.memory.MemoryBudget;
@@ -32,6 +33,7 @@ import java.util.function.IntConsumer;
  * @param bootIds supplies the host's boot id, to detect reboots
  * @param requireLevel durably records a feature level before a replica uses it; cheap if it is already recorded
  * @param incidents notified of fatal errors
+ * @param tls secures the Raft port and the connections to other members
  */
 public record ReplicaHostConfig(
         ServerId self,
@@ -51,7 +53,8 @@ public record ReplicaHostConfig(
         InstantSource wallClock,
         BootIdSource bootIds,
         IntConsumer requireLevel,
-        Incidents incidents) {
+        Incidents incidents,
+        RaftTls tls) {
     /** Listener for fatal errors. */
     @FunctionalInterface
     public interface Incidents {

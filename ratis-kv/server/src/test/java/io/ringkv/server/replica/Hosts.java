@@ -8,6 +8,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.raft.RaftDivision;
+import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.rpc.CreateReplica;
@@ -124,7 +125,8 @@ public final class Hosts implements AutoCloseable {
                         InstantSource.system(),
                         () -> bootId,
                         level -> {},
-                        (reason, cause) -> incidents.add(reason)),
+                        (reason, cause) -> incidents.add(reason),
+                        RaftTls.OFF),
                 registry,
                 steps);
         hosts.put(number, host);

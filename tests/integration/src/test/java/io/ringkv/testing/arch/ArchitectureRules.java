@@ -90,6 +90,11 @@ final class ArchitectureRules {
                 List.of("metrics.."),
                 "the exposition format is chosen in one place");
         fence(
+                "bouncy-castle-only-for-certificates",
+                List.of("org.bouncycastle.."),
+                List.of("process.tls.."),
+                "only ringkv tls has it on its class path");
+        fence(
                 "yaml-only-in-configuration",
                 List.of("org.snakeyaml.."),
                 List.of("process.config.."),

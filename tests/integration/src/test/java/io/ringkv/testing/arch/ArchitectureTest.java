@@ -31,6 +31,7 @@ final class ArchitectureTest {
             Map.entry("mapdb-only-in-its-store", List.of("server.storage.UsesMapDb")),
             Map.entry("csv-only-in-transfer", List.of("client.UsesCsv")),
             Map.entry("prometheus-only-in-metrics", List.of("client.UsesPrometheus")),
+            Map.entry("bouncy-castle-only-for-certificates", List.of("client.UsesBouncyCastle")),
             Map.entry("yaml-only-in-configuration", List.of("client.UsesYaml")),
             Map.entry("pure-packages-have-no-clock-or-randomness", inEachPurePackage("Acts.monotonicTime")),
             Map.entry(

@@ -16,6 +16,7 @@ import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.rpc.Listener;
+import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.rpc.ExecuteReply;
@@ -153,7 +154,8 @@ final class ShardServer implements AutoCloseable {
                         level -> {},
                         (reason, cause) -> {
                             throw new AssertionError(reason, cause);
-                        }),
+                        },
+                        RaftTls.OFF),
                 new SimpleMeterRegistry());
         raftPort = started.port();
         host = started;

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -117,7 +118,7 @@ final class NewAddressesIT {
             startServer("s" + i, 3 + i, 0, 1, 2);
         }
         ClusterBootstrap.run(
-                addresses(0, 1, 2), EmbeddedClusterOptions.ofServers(3).withShards(3), TIMEOUT);
+                addresses(0, 1, 2), EmbeddedClusterOptions.ofServers(3).withShards(3), Optional.empty(), TIMEOUT);
     }
 
     @Test
@@ -126,7 +127,8 @@ final class NewAddressesIT {
         suspectMillis = 20_000;
         startManager("m0", 0);
         startServer("s0", 1, 0);
-        ClusterBootstrap.run(addresses(0), EmbeddedClusterOptions.ofServers(1).withShards(1), TIMEOUT);
+        ClusterBootstrap.run(
+                addresses(0), EmbeddedClusterOptions.ofServers(1).withShards(1), Optional.empty(), TIMEOUT);
         try (RingKvClient client = connect(0)) {
             checkServes(client);
             stopAll();

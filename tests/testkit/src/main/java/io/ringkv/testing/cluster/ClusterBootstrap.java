@@ -2,6 +2,8 @@ package io.ringkv.testing.cluster;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
+import io.ringkv.client.TlsOptions;
+import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ClusterSettings;
 import io.ringkv.rpc.ManagerGrpc;
@@ -11,6 +13,7 @@ import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /** Bootstraps a cluster on a group of running managers, as {@code ringkv cluster bootstrap} does. */
@@ -22,7 +25,8 @@ final class ClusterBootstrap {
      *
      * @throws io.ringkv.common.error.RingKvException if the managers refuse the request
      */
-    static void run(String managerAddresses, EmbeddedClusterOptions options, Duration timeout) {
+    static void run(
+            String managerAddresses, EmbeddedClusterOptions options, Optional<TlsOptions> tls, Duration timeout) {
         List<HostPort> managers = HostPort.parseList(managerAddresses);
         BootstrapRequest request = BootstrapRequest.newBuilder()
                 .addAllManagerAddresses(
@@ -32,7 +36,7 @@ final class ClusterBootstrap {
                         .setShards(options.shards())
                         .setReplicationFactor(options.replicationFactor()))
                 .build();
-        try (EventLoops loops = EventLoops.start(1, "bootstrap")) {
+        try (EventLoops loops = ClientTls.apply(tls, () -> EventLoops.start(1, "bootstrap"))) {
             ManagedChannel channel = Channels.open(managers.get(0), loops, loops.group());
             try {
                 var unused = ManagerGrpc.newBlockingStub(channel)

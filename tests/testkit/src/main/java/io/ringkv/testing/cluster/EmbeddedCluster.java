@@ -12,6 +12,7 @@ import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
+import io.ringkv.process.tls.TlsMode;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerProcess;
@@ -61,6 +62,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     private final EmbeddedClusterOptions options;
     private final Function<ServerConfig, ServerProcess> start;
     private final Path directory;
+    private final ClusterTls tls;
     private final Map<String, ManagerProcess> managers = new LinkedHashMap<>();
     private final Map<String, ServerProcess> servers = new LinkedHashMap<>();
     private final MemberLinks links = new MemberLinks();
@@ -72,6 +74,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         this.options = options;
         this.start = start;
         this.directory = directory;
+        this.tls = new ClusterTls(directory.resolve("tls"), options.tls());
     }
 
     /**
@@ -126,7 +129,7 @@ public final class EmbeddedCluster implements AutoCloseable {
                 managers.values().stream()
                         .map(manager -> manager.self().clientAddress())
                         .toList());
-        ClusterBootstrap.run(managerAddresses, options, READY_TIMEOUT);
+        ClusterBootstrap.run(managerAddresses, options, tls.client(), READY_TIMEOUT);
         startTogether(servers, "s", options.servers(), this::startServer);
     }
 
@@ -154,6 +157,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         ManagerProcess manager = ManagerProcess.start(ManagerConfig.local(directory.resolve(name))
                 .withEventLoops(() -> links.loops(name, 1))
                 .withLabel(name)
+                .withTls(tls.configOf(name))
                 .withLiveness(new LivenessLimits(500, 3_000, options.downAfter().toMillis()))
                 .withElectionTimeoutMillis(options.electionTimeoutMinMillis(), options.electionTimeoutMaxMillis()));
         ManagerRecord self = manager.self();
@@ -173,6 +177,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         settings.put("raft.election-timeout-min", options.electionTimeoutMinMillis() + "ms");
         settings.put("raft.election-timeout-max", options.electionTimeoutMaxMillis() + "ms");
         settings.put("memory.budget", Runtime.getRuntime().maxMemory() / Math.max(1, options.servers()) + "B");
+        settings.putAll(tls.settingsOf(name));
         settings.putAll(options.serverSettings());
         Config config = new ConfigLoader(ServerSettings.all()).flags(settings).load();
         // The servers share the cores of this machine, so each gets one loop unless the options ask for more.
@@ -202,7 +207,24 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     /** Creates a new client, which the caller must close. */
     public RingKvClient newClient() {
-        return RingKvClient.connect(ClientOptions.of(endpoints()));
+        return RingKvClient.connect(clientOptions().build());
+    }
+
+    /** Returns a new builder with the endpoints and, if the cluster uses TLS, its CA and a client certificate. */
+    public ClientOptions.Builder clientOptions() {
+        ClientOptions.Builder builder = ClientOptions.builder().endpoints(endpoints());
+        tls.client().ifPresent(builder::tls);
+        return builder;
+    }
+
+    /** Returns the directory with the files that {@code ringkv tls init} creates, which the members use for TLS. */
+    public Path tlsDirectory() {
+        return tls.files();
+    }
+
+    /** Sets the mode of a member from its next start on. */
+    void setTlsMode(String name, TlsMode mode) {
+        tls.setMode(name, mode);
     }
 
     /** Returns the running server with this name. The internals reached through it are not a stable API. */

@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param electionTimeoutMinMillis lower bound of all election timeouts
  * @param electionTimeoutMaxMillis upper bound of all election timeouts
  * @param serverSettings additional settings for all servers, with the keys of their configuration file
+ * @param tls whether all ports require TLS, with a CA and certificates that are created in the directory
  */
 public record EmbeddedClusterOptions(
         int servers,
@@ -29,7 +30,8 @@ public record EmbeddedClusterOptions(
         Duration downAfter,
         int electionTimeoutMinMillis,
         int electionTimeoutMaxMillis,
-        Map<String, String> serverSettings) {
+        Map<String, String> serverSettings,
+        boolean tls) {
     /** Checks the counts. */
     public EmbeddedClusterOptions {
         Objects.requireNonNull(downAfter, "downAfter");
@@ -39,6 +41,30 @@ public record EmbeddedClusterOptions(
                     + shards + " shards, " + replicationFactor
                     + " replicas (expected: at least 1 server and 1 manager, and no negative number)");
         }
+    }
+
+    /** Creates options without TLS. */
+    public EmbeddedClusterOptions(
+            int servers,
+            int managers,
+            int shards,
+            int replicationFactor,
+            @Nullable Path directory,
+            Duration downAfter,
+            int electionTimeoutMinMillis,
+            int electionTimeoutMaxMillis,
+            Map<String, String> serverSettings) {
+        this(
+                servers,
+                managers,
+                shards,
+                replicationFactor,
+                directory,
+                downAfter,
+                electionTimeoutMinMillis,
+                electionTimeoutMaxMillis,
+                serverSettings,
+                false);
     }
 
     /** Creates options without additional server settings. */
@@ -79,7 +105,8 @@ public record EmbeddedClusterOptions(
                 downAfter,
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
-                serverSettings);
+                serverSettings,
+                tls);
     }
 
     /** Returns a copy with a different number of shards. */
@@ -93,7 +120,8 @@ public record EmbeddedClusterOptions(
                 downAfter,
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
-                serverSettings);
+                serverSettings,
+                tls);
     }
 
     /** Returns a copy with a different replication factor. */
@@ -107,7 +135,8 @@ public record EmbeddedClusterOptions(
                 downAfter,
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
-                serverSettings);
+                serverSettings,
+                tls);
     }
 
     /** Returns a copy that keeps the data in this directory, which is not deleted on close. */
@@ -121,7 +150,23 @@ public record EmbeddedClusterOptions(
                 downAfter,
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
-                serverSettings);
+                serverSettings,
+                tls);
+    }
+
+    /** Returns a copy with or without TLS. */
+    public EmbeddedClusterOptions withTls(boolean changed) {
+        return new EmbeddedClusterOptions(
+                servers,
+                managers,
+                shards,
+                replicationFactor,
+                directory,
+                downAfter,
+                electionTimeoutMinMillis,
+                electionTimeoutMaxMillis,
+                serverSettings,
+                changed);
     }
 
     /** Returns a copy with one more setting for all servers. */
@@ -137,6 +182,7 @@ public record EmbeddedClusterOptions(
                 downAfter,
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
-                changed);
+                changed,
+                tls);
     }
 }

@@ -1,0 +1,92 @@
+package io.ringkv.rpc.tls;
+
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Objects;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedTrustManager;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one end of a connection presents and whom it trusts.
+ *
+ * <p>Its contexts use BoringSSL if netty-tcnative is on the class path. The JDK's AES-GCM uses the processor's
+ * instructions only in code from the C2 compiler, which short-lived and small processes do not run.
+ *
+ * @param own null for a client without a certificate
+ */
+public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager trust) {
+    /** The versions of TLS. */
+    public static final List<String> PROTOCOLS = List.of("TLSv1.3", "TLSv1.2");
+
+    /** Only those with forward secrecy and authenticated encryption. */
+    public static final List<String> CIPHERS = List.of(
+            "TLS_AES_128_GCM_SHA256",
+            "TLS_AES_256_GCM_SHA384",
+            "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+            "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+            "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+            "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
+
+    static X509ExtendedTrustManager trusting(List<X509Certificate> authorities) {
+        try {
+            KeyStore store = KeyStore.getInstance("PKCS12");
+            store.load(null, null);
+            for (X509Certificate authority : authorities) {
+                store.setCertificateEntry("ca-" + store.size(), authority);
+            }
+            TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+            factory.init(store);
+            return (X509ExtendedTrustManager) factory.getTrustManagers()[0];
+        } catch (GeneralSecurityException | IOException e) {
+            throw unusable(e);
+        }
+    }
+
+    /** The error for certificates or keys that the TLS library rejects. */
+    public static RingKvException unusable(Exception cause) {
+        return new RingKvException(ErrorCode.TLS_FILE_INVALID, "The certificates cannot be used for TLS", cause);
+    }
+
+    /** A context for outgoing gRPC connections. */
+    public SslContext clientContext() {
+        SslContextBuilder builder = SslContextBuilder.forClient();
+        return build(own == null ? builder : builder.keyManager(own), true);
+    }
+
+    /** A context for accepted connections, of gRPC or of another protocol. */
+    public SslContext serverContext(ClientAuth clientAuth, boolean grpc) {
+        return build(SslContextBuilder.forServer(Objects.requireNonNull(own)).clientAuth(clientAuth), grpc);
+    }
+
+    private SslContext build(SslContextBuilder builder, boolean grpc) {
+        if (grpc) {
+            builder.applicationProtocolConfig(new ApplicationProtocolConfig(
+                    ApplicationProtocolConfig.Protocol.ALPN,
+                    ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
+                    ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                    "h2"));
+        }
+        try {
+            return builder.sslProvider(OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)
+                    .protocols(PROTOCOLS)
+                    .ciphers(CIPHERS)
+                    .trustManager(trust)
+                    .build();
+        } catch (SSLException e) {
+            throw unusable(e);
+        }
+    }
+}

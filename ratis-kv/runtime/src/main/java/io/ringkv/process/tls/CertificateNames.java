@@ -1,0 +1,89 @@
+package io.ringkv.process.tls;
+
+import io.netty.util.AsciiString;
+import io.netty.util.NetUtil;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.ldap.LdapName;
+import javax.naming.ldap.Rdn;
+import org.jspecify.annotations.Nullable;
+
+/** Reads the names in a certificate, and decides by them who is a member. It does not verify the certificate. */
+final class CertificateNames {
+    private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
+    private static final int DNS_NAME = 2;
+    private static final int IP_ADDRESS = 7;
+
+    private CertificateNames() {}
+
+    /** Null unless the subject has exactly one common name: a CA may have checked only one of several. */
+    static @Nullable String commonName(X509Certificate certificate) {
+        List<Object> names = new ArrayList<>();
+        try {
+            for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
+                Attribute values = part.toAttributes().get("CN");
+                for (int i = 0; values != null && i < values.size(); i++) {
+                    names.add(values.get(i));
+                }
+            }
+        } catch (NamingException e) {
+            return null;
+        }
+        return names.size() == 1 && names.get(0) instanceof String name ? name : null;
+    }
+
+    /** Whether it has a member's name and may be used by a server. */
+    static boolean isMember(X509Certificate certificate, List<String> memberNames) {
+        String name = commonName(certificate);
+        try {
+            List<String> usages = certificate.getExtendedKeyUsage();
+            return name != null
+                    && (usages == null || usages.contains(SERVER_AUTHENTICATION))
+                    && memberNames.stream().anyMatch(pattern -> matches(pattern, name));
+        } catch (CertificateParsingException e) {
+            return false;
+        }
+    }
+
+    /** Whether a client that connects to this host accepts the certificate's names. */
+    static boolean covers(X509Certificate certificate, String host) throws CertificateParsingException {
+        byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+        if (address != null) {
+            return alternatives(certificate, IP_ADDRESS).stream()
+                    .anyMatch(each -> Arrays.equals(address, NetUtil.createByteArrayFromIpAddressString(each)));
+        }
+        List<String> names = alternatives(certificate, DNS_NAME);
+        String commonName = commonName(certificate);
+        return names.isEmpty()
+                ? commonName != null && matches(commonName, host)
+                : names.stream().anyMatch(pattern -> matches(pattern, host));
+    }
+
+    private static List<String> alternatives(X509Certificate certificate, int type) throws CertificateParsingException {
+        Collection<List<?>> all = certificate.getSubjectAlternativeNames();
+        return all == null
+                ? List.of()
+                : all.stream()
+                        .filter(name -> name.get(0).equals(type))
+                        .map(name -> String.valueOf(name.get(1)))
+                        .toList();
+    }
+
+    /** A leading {@code *.} stands for one label. Only ASCII letters match in either case. */
+    private static boolean matches(String pattern, String name) {
+        int dot = name.indexOf('.');
+        return pattern.startsWith("*.")
+                ? dot > 0 && isSame(pattern.substring(1), name.substring(dot))
+                : isSame(pattern, name);
+    }
+
+    private static boolean isSame(String one, String other) {
+        return AsciiString.contentEqualsIgnoreCase(one, other);
+    }
+}

@@ -1,0 +1,105 @@
+package io.ringkv.process.tls;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerTransportFilter;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.grpc.netty.InternalProtocolNegotiationEvent;
+import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.InternalProtocolNegotiators;
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.ssl.SslContext;
+import io.netty.util.AsciiString;
+import io.ringkv.raft.RaftTls;
+import io.ringkv.rpc.support.FailureStatus;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+
+/** Begins each connection of a gRPC port with TLS or plaintext, depending on its first byte. */
+final class GrpcHandshake implements ProtocolNegotiator {
+    private static final long TIMEOUT_SECONDS = 20;
+    private static final long LINGER_SECONDS = 2;
+    private static final int SETTINGS = 4;
+    private static final int GOAWAY = 7;
+    private static final int REFUSED_STREAM = 7;
+
+    private final Supplier<SslContext> contexts;
+    private final ProcessTls tls;
+
+    GrpcHandshake(Supplier<SslContext> contexts, ProcessTls tls) {
+        this.contexts = contexts;
+        this.tls = tls;
+    }
+
+    void applyTo(NettyServerBuilder server) {
+        server.protocolNegotiator(this)
+                .handshakeTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                .addTransportFilter(new ServerTransportFilter() {
+                    @Override
+                    public Attributes transportReady(Attributes attributes) {
+                        SSLSession session = attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
+                        if (session != null) {
+                            tls.identify(session);
+                        }
+                        return attributes;
+                    }
+                });
+    }
+
+    @Override
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        return new ChannelInboundHandlerAdapter() {
+            private boolean refused;
+
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                ByteBuf bytes = (ByteBuf) message;
+                boolean isTls = bytes.getByte(bytes.readerIndex()) == RaftTls.HANDSHAKE_RECORD;
+                if (!refused && (isTls || tls.acceptsPlaintext())) {
+                    ProtocolNegotiator chosen = isTls
+                            ? InternalProtocolNegotiators.serverTls(contexts.get())
+                            : InternalProtocolNegotiators.serverPlaintext();
+                    context.pipeline().replace(this, null, chosen.newHandler(grpc));
+                    context.pipeline().fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+                    context.pipeline().fireChannelRead(bytes);
+                    return;
+                }
+                bytes.release();
+                if (!refused) {
+                    refused = true;
+                    refuse(context);
+                }
+            }
+        };
+    }
+
+    /** Says why in HTTP/2. Closing at once, with unread input, would reset the connection and destroy that reply. */
+    private static void refuse(ChannelHandlerContext context) {
+        byte[] reason = FailureStatus.TLS_REQUIRED.getBytes(StandardCharsets.US_ASCII);
+        ByteBuf frames = context.alloc().buffer();
+        frames.writeMedium(0).writeByte(SETTINGS).writeByte(0).writeInt(0);
+        frames.writeMedium(8 + reason.length).writeByte(GOAWAY).writeByte(0).writeInt(0);
+        frames.writeInt(0).writeInt(REFUSED_STREAM).writeBytes(reason);
+        var unused = context.writeAndFlush(frames);
+        Runnable close = () -> {
+            var unusedFuture = context.close();
+        };
+        var unusedTask = context.executor().schedule(close, LINGER_SECONDS, TimeUnit.SECONDS);
+    }
+
+    @Override
+    public AsciiString scheme() {
+        return AsciiString.of("https");
+    }
+
+    @Override
+    public void close() {
+        // It holds no resources.
+    }
+}

@@ -1,0 +1,223 @@
+package io.ringkv.process.tls;
+
+import io.grpc.netty.NettyServerBuilder;
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.SslContext;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.metrics.Samples;
+import io.ringkv.process.ProcessSettings;
+import io.ringkv.process.Threads;
+import io.ringkv.raft.RaftTls;
+import io.ringkv.rpc.TlsStatus;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.tls.RenewedContext;
+import io.ringkv.rpc.tls.TlsFiles;
+import io.ringkv.rpc.tls.TlsMaterial;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Secures the ports and the outgoing connections of one server or manager, as its {@link TlsMode} says. It reloads the
+ * files every second; new connections use the new content, and open ones are not affected. Thread-safe.
+ */
+public final class ProcessTls implements AutoCloseable {
+    /** Leaves everything in plaintext. */
+    public static final ProcessTls OFF = new ProcessTls(TlsConfig.OFF, null, false);
+
+    private static final Logger LOG = LoggerFactory.getLogger(ProcessTls.class);
+    private static final long RELOAD_MILLIS = 1_000;
+    private static final long REFUSAL_LINE_MILLIS = 10_000;
+
+    private final TlsConfig config;
+    private final boolean isExposed;
+    private final AtomicBoolean mayLogRefusal = new AtomicBoolean(true);
+    private final @Nullable TlsFiles<Contexts> files;
+    private final @Nullable ScheduledExecutorService timer;
+
+    /** Each kind of port has its own context, so that a client's session cannot be resumed on a port for members. */
+    private record Contexts(
+            SslContext outgoing,
+            SslContext peerPort,
+            SslContext clientPort,
+            SslContext gatewayPorts,
+            RaftTls.Contexts raft,
+            Instant expiry) {}
+
+    private ProcessTls(TlsConfig config, @Nullable String advertiseHost, boolean isExposed) {
+        this.config = config;
+        this.isExposed = isExposed;
+        if (config.mode() == TlsMode.OFF) {
+            this.files = null;
+            this.timer = null;
+        } else {
+            TlsFiles<Contexts> read = new TlsFiles<>(
+                    config.caFile(),
+                    config.certificateFile(),
+                    config.keyFile(),
+                    material -> prepare(material, advertiseHost));
+            this.files = read;
+            this.timer = Threads.timer("tls-reload");
+            Threads.repeat(timer, read::reload, RELOAD_MILLIS);
+            Threads.repeat(timer, () -> mayLogRefusal.set(true), REFUSAL_LINE_MILLIS);
+        }
+    }
+
+    /**
+     * Reads the files for a process that listens.
+     *
+     * @throws RingKvException {@code TLS_FILE_INVALID}
+     */
+    public static ProcessTls open(TlsConfig config, String listenHost, String advertiseHost) {
+        ProcessTls tls = new ProcessTls(config, advertiseHost, !ProcessSettings.isLoopback(listenHost));
+        if (config.mode() != TlsMode.OFF) {
+            LOG.info(
+                    "event=tls-enabled mode={} expires={} library={}",
+                    config.mode().text(),
+                    tls.contexts().expiry,
+                    OpenSsl.isAvailable() ? OpenSsl.versionString() : "JDK");
+        }
+        if (tls.isExposed && config.mode().acceptsPlaintext()) {
+            LOG.warn(
+                    "event=plaintext-accepted host={} advice=\"Whoever reaches this host can read and change all data;"
+                            + " see docs/security.md\"",
+                    listenHost);
+        }
+        return tls;
+    }
+
+    /** Reads the files for a command that connects as a member but does not listen. */
+    public static ProcessTls forCommand(TlsConfig config) {
+        return new ProcessTls(config, null, false);
+    }
+
+    private Contexts prepare(TlsMaterial material, @Nullable String host) {
+        Instant expiry = MemberCertificate.check(material, config, host);
+        TlsMaterial members =
+                new TlsMaterial(material.own(), new PeerTrust(material.trust(), config.memberNames(), this::refused));
+        TlsMaterial clients = new TlsMaterial(material.own(), new PeerTrust(material.trust(), null, this::refused));
+        ClientAuth clientAuth = config.requiresClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
+        return new Contexts(
+                members.clientContext(),
+                members.serverContext(ClientAuth.REQUIRE, true),
+                clients.serverContext(clientAuth, true),
+                clients.serverContext(clientAuth, false),
+                new RaftTls.Contexts(members),
+                expiry);
+    }
+
+    private void refused(X509Certificate certificate, CertificateException reason) {
+        if (mayLogRefusal.getAndSet(false)) {
+            LOG.warn(
+                    "event=tls-certificate-refused subject=\"{}\" reason=\"{}\"",
+                    printable(certificate.getSubjectX500Principal().getName()),
+                    printable(String.valueOf(reason.getMessage())));
+        }
+    }
+
+    private static String printable(String text) {
+        return text.substring(0, Math.min(text.length(), 300)).replaceAll("[\\p{C}\\p{Zl}\\p{Zp}\"]", "?");
+    }
+
+    private Contexts contexts() {
+        return Objects.requireNonNull(files).current();
+    }
+
+    /** Returns the same loops, with channels that connect as a member. */
+    public EventLoops outgoing(EventLoops loops) {
+        return config.mode().connectsWithTls() ? loops.withTls(new RenewedContext(() -> contexts().outgoing)) : loops;
+    }
+
+    /** Secures a gRPC port for clients. */
+    public void secureClientPort(NettyServerBuilder server) {
+        if (files != null) {
+            new GrpcHandshake(() -> contexts().clientPort, this).applyTo(server);
+        }
+    }
+
+    /** Secures a gRPC port that accepts only members. */
+    public void securePeerPort(NettyServerBuilder server) {
+        if (files != null) {
+            new GrpcHandshake(() -> contexts().peerPort, this).applyTo(server);
+        }
+    }
+
+    /**
+     * Secures a connection to a port of the gateway, before anything is read from it or written to it.
+     *
+     * @param speaksFirst whether the port will write before it has read
+     * @param refuse answers a client that does not use TLS although it must, and closes the connection
+     */
+    public void secure(Channel connection, boolean speaksFirst, Consumer<RingKvException> refuse) {
+        if (files != null) {
+            new StreamHandshake(contexts().gatewayPorts, this, refuse).addTo(connection, speaksFirst);
+        }
+    }
+
+    /** The same for the Raft port and Ratis' connections. */
+    public RaftTls raft() {
+        return files == null
+                ? RaftTls.OFF
+                : new RaftTls(
+                        () -> contexts().raft, acceptsPlaintext(), config.mode().connectsWithTls());
+    }
+
+    boolean acceptsPlaintext() {
+        return config.mode().acceptsPlaintext();
+    }
+
+    /** Attaches the peer's identity to a session whose handshake has succeeded. */
+    void identify(SSLSession session) {
+        try {
+            X509Certificate peer = (X509Certificate) session.getPeerCertificates()[0];
+            new PeerIdentity(
+                            true,
+                            CertificateNames.isMember(peer, config.memberNames()),
+                            CertificateNames.commonName(peer))
+                    .attachTo(session);
+        } catch (SSLPeerUnverifiedException withoutCertificate) {
+            new PeerIdentity(true, false, null).attachTo(session);
+        }
+    }
+
+    /** What {@code ringkv doctor} checks. */
+    public TlsStatus status() {
+        TlsStatus.Builder status =
+                TlsStatus.newBuilder().setMode(config.mode().text()).setExposed(isExposed);
+        if (files != null) {
+            status.setExpiryEpochSeconds(contexts().expiry.getEpochSecond()).setReloadProblem(files.problem());
+        }
+        return status.build();
+    }
+
+    /** Adds the metrics. */
+    public void sample(Samples samples) {
+        TlsStatus status = status();
+        samples.gauge(
+                "ringkv_tls_expiry_timestamp_seconds",
+                "When the certificate of this process or its CA expires; 0 without TLS",
+                status.getExpiryEpochSeconds());
+        samples.gauge(
+                "ringkv_tls_reload_rejected",
+                "1 while the TLS files are invalid and their former content is in use",
+                status.getReloadProblem().isEmpty() ? 0 : 1);
+    }
+
+    @Override
+    public void close() {
+        if (timer != null) {
+            timer.shutdown();
+        }
+    }
+}

@@ -1,0 +1,142 @@
+package io.ringkv.raft;
+
+import io.ringkv.rpc.tls.TlsMaterial;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSessionContext;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcHttp2ConnectionHandler;
+import org.apache.ratis.thirdparty.io.grpc.netty.GrpcSslContexts;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiationEvent;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import org.apache.ratis.thirdparty.io.grpc.netty.InternalProtocolNegotiators;
+import org.apache.ratis.thirdparty.io.grpc.netty.NettyChannelBuilder;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBufAllocator;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Mutual TLS on the Raft port. Ratis' own TLS configuration cannot accept plaintext on the same port or replace its
+ * certificates, and Ratis has a private copy of Netty, which cannot use the contexts of the other ports. Thread-safe.
+ */
+public final class RaftTls {
+    /** Plaintext. */
+    public static final RaftTls OFF = new RaftTls(null, true, false);
+
+    /** The first byte that a TLS client sends. No request of HTTP, JSON lines or Redis begins with it. */
+    public static final byte HANDSHAKE_RECORD = 22;
+
+    private final @Nullable Supplier<Contexts> latest;
+    private final boolean acceptsPlaintext;
+    private final boolean connectsWithTls;
+
+    /** One version of the certificates, in the form that Ratis' Netty needs. */
+    public static final class Contexts {
+        private final SslContext server;
+        private final SslContext client;
+
+        /** @param members trusts only members */
+        public Contexts(TlsMaterial members) {
+            var own = Objects.requireNonNull(members.own());
+            this.server = build(SslContextBuilder.forServer(own).clientAuth(ClientAuth.REQUIRE), members);
+            this.client = build(SslContextBuilder.forClient().keyManager(own), members);
+        }
+
+        private static SslContext build(SslContextBuilder builder, TlsMaterial members) {
+            try {
+                return GrpcSslContexts.configure(builder)
+                        .protocols(TlsMaterial.PROTOCOLS)
+                        .ciphers(TlsMaterial.CIPHERS)
+                        .trustManager(members.trust())
+                        .build();
+            } catch (SSLException e) {
+                throw TlsMaterial.unusable(e);
+            }
+        }
+    }
+
+    /** @param latest asked for each connection; null without TLS */
+    public RaftTls(@Nullable Supplier<Contexts> latest, boolean acceptsPlaintext, boolean connectsWithTls) {
+        this.latest = latest;
+        this.acceptsPlaintext = acceptsPlaintext;
+        this.connectsWithTls = connectsWithTls;
+    }
+
+    private Contexts contexts() {
+        return Objects.requireNonNull(latest).get();
+    }
+
+    /** The context of outgoing connections; null for plaintext. */
+    public @Nullable SslContext clientContext() {
+        return connectsWithTls ? new RenewedContext() : null;
+    }
+
+    /** Begins a channel to the Raft port of another member. */
+    public NettyChannelBuilder channelTo(String target) {
+        NettyChannelBuilder builder = NettyChannelBuilder.forTarget(target);
+        return connectsWithTls ? builder.sslContext(new RenewedContext()) : builder.usePlaintext();
+    }
+
+    /** The first handler of an accepted connection. */
+    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
+        if (latest == null) {
+            return InternalProtocolNegotiators.serverPlaintext().newHandler(grpc);
+        }
+        return new ChannelInboundHandlerAdapter() {
+            @Override
+            public void channelRead(ChannelHandlerContext context, Object message) {
+                ByteBuf bytes = (ByteBuf) message;
+                ProtocolNegotiator chosen = acceptsPlaintext && bytes.getByte(bytes.readerIndex()) != HANDSHAKE_RECORD
+                        ? InternalProtocolNegotiators.serverPlaintext()
+                        : InternalProtocolNegotiators.serverTls(contexts().server);
+                context.pipeline().replace(this, null, chosen.newHandler(grpc));
+                context.pipeline().fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
+                context.pipeline().fireChannelRead(bytes);
+            }
+        };
+    }
+
+    /** Gives each connection the latest context. Ratis keeps its channels as long as it runs. */
+    private final class RenewedContext extends SslContext {
+        @Override
+        public SSLEngine newEngine(ByteBufAllocator allocator) {
+            return contexts().client.newEngine(allocator);
+        }
+
+        /** The host is a member's id here, which is no name to send or verify. */
+        @Override
+        public SSLEngine newEngine(ByteBufAllocator allocator, String host, int port) {
+            return newEngine(allocator);
+        }
+
+        @Override
+        public boolean isClient() {
+            return true;
+        }
+
+        @Override
+        public List<String> cipherSuites() {
+            return contexts().client.cipherSuites();
+        }
+
+        @Override
+        @SuppressWarnings("deprecation") // gRPC asks for it
+        public org.apache.ratis.thirdparty.io.netty.handler.ssl.ApplicationProtocolNegotiator
+                applicationProtocolNegotiator() {
+            return contexts().client.applicationProtocolNegotiator();
+        }
+
+        @Override
+        public SSLSessionContext sessionContext() {
+            return contexts().client.sessionContext();
+        }
+    }
+}

@@ -1,0 +1,173 @@
+package io.ringkv.process.tls;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.process.CloseStack;
+import io.ringkv.process.rpc.Listener;
+import io.ringkv.rpc.ClusterGrpc;
+import io.ringkv.rpc.IdentifyRequest;
+import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.support.Channels;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.FailureStatus;
+import io.ringkv.rpc.support.HostPort;
+import io.ringkv.rpc.tls.TlsFiles;
+import io.ringkv.rpc.tls.TlsMaterial;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Who gets through the handshake of a gRPC port, and as whom, when one company CA signs members and clients. */
+final class ProcessTlsTest {
+    private static final String HOST = "127.0.0.1";
+
+    /** A client of TLS 1.3 may find the connection closed before it has read why. */
+    private static final String REFUSED = "TLS_HANDSHAKE_FAILED|UNAVAILABLE";
+
+    private final CloseStack closing = new CloseStack();
+    private final EventLoops loops = closing.add(EventLoops.start(1, "test"));
+    private final Issued root = Issued.root("Company");
+    private final Issued issuer = root.intermediate(90);
+    private final Issued member = issuer.issue("CN=s1.kv.example.com", "RSA", 50);
+    private final Path directory;
+    private final Path ca;
+
+    ProcessTlsTest(@TempDir Path directory) throws Exception {
+        this.directory = directory;
+        this.ca = Files.writeString(directory.resolve("ca"), root.chain());
+    }
+
+    @AfterEach
+    void close() {
+        closing.close();
+    }
+
+    @Test
+    void onlyAServerCertificateWithAMembersNameIsAMembers() throws Exception {
+        ProcessTls tls = open(TlsMode.REQUIRE, false);
+        int clientPort = listen(tls, false);
+        int peerPort = listen(tls, true);
+
+        assertThat(ask(peerPort, tls.outgoing(loops))).isEqualTo(peer(true, "s1.kv.example.com"));
+        assertThat(ask(clientPort, tls.outgoing(loops))).isEqualTo(peer(true, "s1.kv.example.com"));
+        assertThat(ask(clientPort, as(null))).isEqualTo(peer(false, null));
+        assertThat(ask(peerPort, as(null))).matches(REFUSED);
+        for (Issued client : List.of(
+                issuer.issue("CN=alice", "EC", 50),
+                issuer.issue("CN=a.b.kv.example.com", "EC", 50),
+                issuer.issue("CN=alice,CN=s2.kv.example.com", "EC", 50),
+                issuer.issue("CN=alice,O=x\\,CN\\=s2.kv.example.com", "EC", 50),
+                issuer.issue("CN=s2.kv.example.com", "EC", 50, KeyPurposeId.id_kp_clientAuth))) {
+            assertThat(ask(clientPort, as(client))).as("%s", client.name()).contains("encrypted=true, member=false");
+            assertThat(ask(peerPort, as(client))).as("%s", client.name()).matches(REFUSED);
+        }
+    }
+
+    @Test
+    void aMemberDoesNotTalkToAnotherServerOfTheCompany() throws Exception {
+        Path web = issuer.issue("CN=www.example.com", "EC", 50).writeTo(directory.resolve("web"));
+        TlsConfig config = new TlsConfig(TlsMode.REQUIRE, ca, web, web, List.of("www.example.com"), false);
+        int port = listen(closing.add(ProcessTls.open(config, HOST, HOST)), false);
+
+        assertThat(ask(port, open(TlsMode.REQUIRE, false).outgoing(loops))).isEqualTo("TLS_HANDSHAKE_FAILED");
+    }
+
+    @Test
+    void aSettingRequiresACertificateOfClients() throws Exception {
+        int port = listen(open(TlsMode.REQUIRE, true), false);
+
+        assertThat(ask(port, as(null))).matches(REFUSED);
+        assertThat(ask(port, as(Issued.root("Other").issue("CN=alice", "EC", 50))))
+                .matches(REFUSED);
+        assertThat(ask(port, as(issuer.issue("CN=alice", "EC", 50)))).isEqualTo(peer(false, "alice"));
+    }
+
+    @Test
+    void aClientVerifiesTheCaAndTheHostName() throws Exception {
+        int port = listen(open(TlsMode.REQUIRE, false), false);
+
+        assertThat(ask(new HostPort("localhost", port), as(null))).isEqualTo("TLS_HANDSHAKE_FAILED");
+        Files.writeString(directory.resolve("other"), Issued.root("Other").chain());
+        var other = new TlsFiles<>(directory.resolve("other"), null, null, TlsMaterial::clientContext);
+        assertThat(ask(port, loops.withTls(other.current()))).isEqualTo("TLS_HANDSHAKE_FAILED");
+    }
+
+    @Test
+    void neighbouringModesTalkToEachOtherAndTheOthersSayWhyNot() throws Exception {
+        List<ProcessTls> processes = List.of(
+                ProcessTls.OFF, open(TlsMode.ALLOW, false), open(TlsMode.PREFER, false), open(TlsMode.REQUIRE, false));
+        for (int to = 0; to < processes.size(); to++) {
+            int port = listen(processes.get(to), true);
+            for (int from = 0; from < processes.size(); from++) {
+                String expected = from < 2
+                        ? (to == 3 ? "TLS_REQUIRED" : ".*encrypted=false, member=false.*")
+                        : (to == 0 ? REFUSED : ".*encrypted=true, member=true.*");
+                assertThat(ask(port, processes.get(from).outgoing(loops)))
+                        .as("from mode %d to mode %d", from, to)
+                        .matches(expected);
+            }
+        }
+    }
+
+    private static String peer(boolean isMember, @Nullable String name) {
+        return new PeerIdentity(true, isMember, name).toString();
+    }
+
+    private ProcessTls open(TlsMode mode, boolean requiresCertificate) throws Exception {
+        Path own = member.writeTo(directory.resolve(mode.text()));
+        TlsConfig config = new TlsConfig(mode, ca, own, own, List.of("*.kv.example.com"), requiresCertificate);
+        return closing.add(ProcessTls.open(config, HOST, HOST));
+    }
+
+    private EventLoops as(@Nullable Issued client) throws Exception {
+        Path own = client == null ? null : client.writeTo(directory.resolve("client"));
+        return loops.withTls(new TlsFiles<>(ca, own, own, TlsMaterial::clientContext).current());
+    }
+
+    /** Opens a port that tells each caller who it is. */
+    private int listen(ProcessTls tls, boolean forMembers) {
+        Listener listener = closing.add(Listener.listen(
+                "test", HOST, 0, 1 << 20, loops, forMembers ? tls::securePeerPort : tls::secureClientPort));
+        listener.serve(ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
+                .addMethod(ClusterGrpc.getIdentifyMethod(), (call, headers) -> {
+                    call.sendHeaders(new Metadata());
+                    call.sendMessage(ProcessIdentity.newBuilder()
+                            .setVersion(PeerIdentity.of(call).toString())
+                            .build());
+                    call.close(Status.OK, new Metadata());
+                    return new ServerCall.Listener<>() {};
+                })
+                .build());
+        return listener.port();
+    }
+
+    private static String ask(int port, EventLoops from) {
+        return ask(new HostPort(HOST, port), from);
+    }
+
+    private static String ask(HostPort address, EventLoops from) {
+        ManagedChannel channel = Channels.open(address, from, from.group());
+        try {
+            return ClusterGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(60, TimeUnit.SECONDS)
+                    .identify(IdentifyRequest.getDefaultInstance())
+                    .getVersion();
+        } catch (StatusRuntimeException e) {
+            return FailureStatus.toException(e).code().name();
+        } finally {
+            channel.shutdownNow();
+        }
+    }
+}

@@ -1,0 +1,38 @@
+# What `up --secure` does. Source this file; it uses dir, ringkv, say and fail of scripts/cluster.
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # set by scripts/cluster
+
+# Before the first process starts. The rename keeps an interrupted `up` from leaving half of the files.
+make_certificates() {
+  [ "$s_secure" = yes ] && [ ! -d "$dir/tls" ] || return 0
+  rm -rf "$dir/tls.new"
+  "$ringkv" tls init --dir "$dir/tls.new" --hosts 127.0.0.1,::1,localhost --quiet >/dev/null \
+    || fail "the certificates could not be created"
+  mv "$dir/tls.new" "$dir/tls"
+}
+
+add_tls_settings() { # adds to `arguments`
+  [ "$s_secure" = yes ] || return 0
+  arguments+=(-D "tls.ca-file=$dir/tls/ca.crt" -D "tls.cert-file=$dir/tls/member.crt" -D "tls.key-file=$dir/tls/member.key")
+}
+
+# Makes the commands of this script use the cluster's files, and not those that the caller has exported for another
+# cluster. A cluster that got its TLS settings from the environment also needs the caller's variables.
+act_as_client() {
+  if [ "$s_secure" = yes ]; then
+    export RINGKV_TLS_CA=$dir/tls/ca.crt RINGKV_TLS_CERT=$dir/tls/client.crt RINGKV_TLS_KEY=$dir/tls/client.key
+  elif ! grep -qs RINGKV_TLS_CERT_FILE= "$dir/environment"; then
+    export RINGKV_TLS_CA=off
+  fi
+}
+
+# The steps of --secure that need a running cluster. Each `up` repeats them.
+finish_securing() {
+  [ "$s_secure" = yes ] || return 0
+  say "All ports require TLS; the CA and the certificates are in $dir/tls"
+}
+
+say_client_variables() {
+  [ "$s_secure" = yes ] || return 0
+  say "$(printf '  export RINGKV_TLS_CA=%q RINGKV_TLS_CERT=%q RINGKV_TLS_KEY=%q' "$RINGKV_TLS_CA" "$RINGKV_TLS_CERT" "$RINGKV_TLS_KEY")"
+}
