@@ -1,14 +1,19 @@
 package io.ringkv.client;
 
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking view of a {@link RingKvClient}. Each method returns the result of the asynchronous method of the same
@@ -271,6 +276,84 @@ public final class BlockingRingKvClient implements AutoCloseable {
     /** Applies several writes to one shard atomically. */
     public BatchResult batch(Batch batch, WriteOptions options) {
         return await(mayBlock().batch(batch, options), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
+    /** Runs a function as a transaction, with the default timeout. See {@link #transact(Function, WriteOptions)}. */
+    public <T extends @Nullable Object> T transact(Function<BlockingTransaction, T> function) {
+        return transact(function, WriteOptions.defaults());
+    }
+
+    /** Like {@link RingKvClient#transact(Function, WriteOptions)}, but every attempt runs on the calling thread. */
+    public <T extends @Nullable Object> T transact(Function<BlockingTransaction, T> function, WriteOptions options) {
+        return new TransactionRetries((Calls) ShardCalls.of(mayBlock()), options).runBlocking(function);
+    }
+
+    /** Applies a batch atomically, on any shards. */
+    public BatchResult transact(Batch batch) {
+        return transact(batch, WriteOptions.defaults());
+    }
+
+    /** Applies a batch atomically, on any shards. */
+    public BatchResult transact(Batch batch, WriteOptions options) {
+        return await(mayBlock().transact(batch, options), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
+    /** Begins a transaction that the caller commits, and repeats after a conflict. */
+    public BlockingTransaction begin(Duration timeout) {
+        return client.begin(timeout).blocking();
+    }
+
+    /** Starts a watch, whose iterator blocks. */
+    public Watch watch(WatchRequest request) {
+        return await(mayBlock().watch(request), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Reads a key as it was at a revision of its shard. See {@link ClusterHistory#get}. */
+    public Optional<KeyValue> getAt(Bytes key, long revision) {
+        return await(mayBlock().history().get(key, revision), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Returns up to {@code limit} of a key's retained changes, newest first. See {@link ClusterHistory#changes}. */
+    public KeyHistory history(Bytes key, int limit) {
+        return await(mayBlock().history().changes(key, limit), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Grants a lease that the client renews until it is closed. See {@link Leases#open}. */
+    public Lease openLease(Duration ttl) {
+        return await(mayBlock().leases().open(ttl), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Returns when a key expires; empty if it does not exist. */
+    public Optional<KeyExpiry> expiry(Bytes key) {
+        return await(mayBlock().expiry(key, ReadOptions.defaults()), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Waits for the lock with this name. */
+    public DistributedLock lock(String name) {
+        return lock(Bytes.ofText(name), LockOptions.defaults());
+    }
+
+    /** Acquires the lock with this name. An interrupt stops the wait. */
+    public DistributedLock lock(Bytes name, LockOptions options) {
+        CompletableFuture<DistributedLock> acquired = mayBlock().lock(name, options);
+        try {
+            return await(acquired, ErrorCode.UNAVAILABLE);
+        } catch (RingKvException e) {
+            if (!acquired.cancel(false)) {
+                var unused = acquired.thenCompose(DistributedLock::release);
+            }
+            throw e;
+        }
+    }
+
+    /** Deletes the keys that a scan finds, and returns their number. Not atomic. */
+    public long deleteAll(ScanRequest keys) {
+        return await(mayBlock().deleteAll(keys), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
+    /** Deletes the keys with a prefix that is not empty, and returns their number. Not atomic. */
+    public long deletePrefix(Bytes prefix) {
+        return await(mayBlock().deletePrefix(prefix), ErrorCode.OUTCOME_UNKNOWN);
     }
 
     /** Starts a scan over all shards, in key order. */

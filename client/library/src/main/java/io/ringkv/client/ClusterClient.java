@@ -3,10 +3,12 @@ package io.ringkv.client;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.wiring.ClientCore;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.shardmap.ReplicaRecord;
@@ -16,12 +18,14 @@ import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetStatusRequest;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.TxnWrite;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -29,15 +33,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@link RingKvClient}: encodes requests on the caller's thread and passes them to the {@link ClientCore}.
  */
-final class ClusterClient implements RingKvClient {
+final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     private static final io.ringkv.rpc.Consistency LINEARIZABLE = io.ringkv.rpc.Consistency.CONSISTENCY_LINEARIZABLE;
 
     private final ClientCore core;
+    private final Calls calls;
     private final BlockingRingKvClient blocking = new BlockingRingKvClient(this);
 
     ClusterClient(ClientCore core) {
         this.core = core;
+        this.calls = new Calls(core);
     }
 
     @Override
@@ -60,7 +66,7 @@ final class ClusterClient implements RingKvClient {
 
     @Override
     public CompletableFuture<MultiGetResult> multiGet(Collection<Bytes> keys, ReadOptions options) {
-        return new MultiGet(core, List.copyOf(keys), options).start();
+        return new MultiGet(core, List.copyOf(keys), options, null).start();
     }
 
     @Override
@@ -113,10 +119,13 @@ final class ClusterClient implements RingKvClient {
 
     private <T> CompletableFuture<T> write(
             OperationType type, ByteString body, Target target, WriteOptions options, Replies.Reader<T> reader) {
+        Expiry expiry = options.expiry().orElse(null);
+        OperationType sentType = expiry == null ? type : OperationType.OPERATION_TYPE_TXN;
+        ByteString sentBody = expiry == null ? body : Operations.expiring(type, body, expiry);
         Bytes once = options.idempotencyKey().orElse(null);
         OperationRequest request = new OperationRequest(
-                once == null ? type : OperationType.OPERATION_TYPE_IDEMPOTENT,
-                once == null ? body : Operations.idempotent(once, type, body),
+                once == null ? sentType : OperationType.OPERATION_TYPE_IDEMPOTENT,
+                once == null ? sentBody : Operations.idempotent(once, sentType, sentBody),
                 target,
                 LINEARIZABLE,
                 false,
@@ -127,6 +136,62 @@ final class ClusterClient implements RingKvClient {
     private <T> CompletableFuture<T> submit(Call<T> call) {
         core.submit(call);
         return call.future();
+    }
+
+    @Override
+    public RingKvClient unwrap() {
+        return this;
+    }
+
+    @Override
+    public Calls shardCalls() {
+        return calls;
+    }
+
+    @Override
+    public Transaction begin(Duration timeout) {
+        LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
+        return new Transaction(calls, timeout);
+    }
+
+    @Override
+    public <T> CompletableFuture<T> transact(
+            Function<Transaction, ? extends CompletionStage<T>> function, WriteOptions options) {
+        return new TransactionRetries(calls, options).run(function);
+    }
+
+    @Override
+    public CompletableFuture<BatchResult> transact(Batch batch, WriteOptions options) {
+        List<TxnWrite> writes = batch.toOperation().getItemsList().stream()
+                .map(item -> TxnWrite.newBuilder().setItem(item).build())
+                .toList();
+        return new TransactionRetries(calls, options).run(writes);
+    }
+
+    @Override
+    public CompletableFuture<Watch> watch(WatchRequest request) {
+        return Watch.start(calls, request);
+    }
+
+    @Override
+    public ClusterHistory history() {
+        return new ClusterHistory(this, calls, defaultTimeout());
+    }
+
+    @Override
+    public Leases leases() {
+        return new Leases(calls);
+    }
+
+    @Override
+    public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key, ReadOptions options) {
+        LimitChecks.checkKeyLength(key.size());
+        return leases().expiryOf(key, options.timeout());
+    }
+
+    @Override
+    public CompletableFuture<DistributedLock> lock(Bytes name, LockOptions options) {
+        return new LockAcquisition(this, calls, name, options).start();
     }
 
     @Override

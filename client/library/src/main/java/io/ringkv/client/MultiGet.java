@@ -50,6 +50,7 @@ final class MultiGet {
     private final ClientCore core;
     private final Set<Bytes> keys;
     private final ReadOptions options;
+    private final @Nullable Listener listener;
     private final Deadline deadline;
     private final CompletableFuture<MultiGetResult> future = new ClientFuture<>();
     private final Map<Bytes, KeyValue> found = new HashMap<>();
@@ -58,7 +59,15 @@ final class MultiGet {
     /** Why keys are waiting to be regrouped; null if none are. */
     private @Nullable RingKvException waitsFor;
 
-    MultiGet(ClientCore core, List<Bytes> keys, ReadOptions options) {
+    /** Sees each reply, on the event loop. */
+    interface Listener {
+        /** Takes a reply, with the entries of its keys and of earlier replies. */
+        void replied(List<Bytes> keys, Map<Bytes, KeyValue> found, Reply reply);
+    }
+
+    /** @param listener of a transaction, whose servers are new enough to leave out values */
+    MultiGet(ClientCore core, List<Bytes> keys, ReadOptions options, @Nullable Listener listener) {
+        this.listener = listener;
         keys.forEach(key -> LimitChecks.checkKeyLength(key.size()));
         this.core = core;
         this.keys = new LinkedHashSet<>(keys);
@@ -139,7 +148,7 @@ final class MultiGet {
         }
         OperationRequest request = new OperationRequest(
                 OperationType.OPERATION_TYPE_MULTI_GET,
-                Operations.multiGet(part),
+                Operations.multiGet(part, listener != null && options.metadataOnly()),
                 new Target.Shard(shard),
                 Operations.toMessage(options.consistency()),
                 part.size() > SMALL_KEYS,
@@ -226,6 +235,9 @@ final class MultiGet {
             parts--;
             try {
                 took(reply, record);
+                if (listener != null) {
+                    listener.replied(partKeys, found, reply);
+                }
             } catch (RingKvException e) {
                 fail(e);
             } catch (InvalidProtocolBufferException e) {

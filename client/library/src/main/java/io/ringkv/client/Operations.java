@@ -1,12 +1,16 @@
 package io.ringkv.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.GetOp;
@@ -16,9 +20,12 @@ import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.TxnWrite;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
+import java.util.List;
 
 /** Validates arguments and encodes them as protocol operations, once per request. */
 final class Operations {
@@ -38,8 +45,8 @@ final class Operations {
                 .toByteString();
     }
 
-    static ByteString multiGet(Collection<Bytes> keys) {
-        MultiGetOp.Builder operation = MultiGetOp.newBuilder();
+    static ByteString multiGet(Collection<Bytes> keys, boolean metadataOnly) {
+        MultiGetOp.Builder operation = MultiGetOp.newBuilder().setMetadataOnly(metadataOnly);
         keys.forEach(key -> operation.addKeys(view(key)));
         return operation.build().toByteString();
     }
@@ -91,13 +98,9 @@ final class Operations {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("every JDK has SHA-256", e);
         }
-        UnknownFieldSet.Field write =
-                UnknownFieldSet.Field.newBuilder().addLengthDelimited(body).build();
         return IdempotentOp.newBuilder()
                 .setKeyDigest(ByteString.copyFrom(digest, 0, Limits.IDEMPOTENCY_DIGEST_BYTES))
-                .setUnknownFields(UnknownFieldSet.newBuilder()
-                        .addField(type.getNumber(), write)
-                        .build())
+                .setUnknownFields(field(type, body))
                 .build()
                 .toByteString();
     }
@@ -140,5 +143,51 @@ final class Operations {
     /** Wraps the bytes without copying them. */
     static ByteString view(Bytes bytes) {
         return UnsafeByteOperations.unsafeWrap(bytes.array());
+    }
+
+    /** The range that holds only the token of this key. */
+    static TokenRange rangeOf(Bytes key) {
+        Token token = token(key);
+        return new TokenRange(new Token(token.bits() - 1), token);
+    }
+
+    static TxnWrite.Builder putWrite(Bytes key, Bytes value) {
+        LimitChecks.checkKeyLength(key.size());
+        LimitChecks.checkValueLength(value.size());
+        return TxnWrite.newBuilder()
+                .setItem(BatchItem.newBuilder()
+                        .setPut(PutOp.newBuilder().setKey(view(key)).setValue(view(value))));
+    }
+
+    static TxnWrite expiring(TxnWrite.Builder write, Expiry expiry) {
+        return expiry instanceof Expiry.Leased leased
+                ? write.setLease(leased.lease().toBytes()).build()
+                : write.setTtlMillis(((Expiry.Ttl) expiry).ttl().toMillis()).build();
+    }
+
+    /** Turns a write into a TXN on one shard, which alone can carry an expiry. */
+    static ByteString expiring(OperationType type, ByteString body, Expiry expiry) {
+        List<BatchItem> items;
+        try {
+            items = type == OperationType.OPERATION_TYPE_BATCH
+                    ? BatchOp.parseFrom(body).getItemsList()
+                    : List.of(BatchItem.parseFrom(field(type, body).toByteString()));
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException("the client encoded this body itself", e);
+        }
+        TxnOp.Builder txn = TxnOp.newBuilder();
+        items.forEach(item -> txn.addWrites(expiring(TxnWrite.newBuilder().setItem(item), expiry)));
+        return txn.build().toByteString();
+    }
+
+    /** A write in the field that has the number of its type. */
+    private static UnknownFieldSet field(OperationType type, ByteString body) {
+        return UnknownFieldSet.newBuilder()
+                .addField(
+                        type.getNumber(),
+                        UnknownFieldSet.Field.newBuilder()
+                                .addLengthDelimited(body)
+                                .build())
+                .build();
     }
 }

@@ -6,6 +6,8 @@ import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.rpc.Change;
+import io.ringkv.rpc.ChangeType;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.Reply;
 import java.util.Optional;
@@ -101,5 +103,13 @@ final class Replies {
         if (reply.getCode() != 0) {
             throw RingKvException.fromWire(reply.getCode(), reply.getMessage(), reply.getRetryAfterMillis());
         }
+    }
+
+    static WatchEvent event(Change change) {
+        KeyValue entry = keyValue(change.getEntry());
+        return change.getType() == ChangeType.CHANGE_TYPE_PUT
+                ? new WatchEvent.Put(entry)
+                : new WatchEvent.Delete(
+                        entry.key(), entry.modRevision(), change.getType() == ChangeType.CHANGE_TYPE_EXPIRE);
     }
 }

@@ -2,11 +2,16 @@ package io.ringkv.client;
 
 import io.ringkv.client.wiring.ClientCore;
 import io.ringkv.client.wiring.LibraryVersions;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * An asynchronous client of a RingKV cluster. One instance per process is enough: it is thread-safe, keeps one
@@ -282,6 +287,95 @@ public interface RingKvClient extends AutoCloseable {
      * shards.
      */
     CompletableFuture<BatchResult> batch(Batch batch, WriteOptions options);
+
+    /** Runs a function as a transaction, with the default timeout. See {@link #transact(Function, WriteOptions)}. */
+    default <T> CompletableFuture<T> transact(Function<Transaction, ? extends CompletionStage<T>> function) {
+        return transact(function, WriteOptions.defaults());
+    }
+
+    /**
+     * Runs a function as a {@link Transaction} over any shards, commits it, and returns the function's result. After a
+     * conflict the function runs again, on the event loop, so it must not block and should have no other effects. If it
+     * fails although its reads were consistent, nothing is written and its exception is passed on.
+     *
+     * @param options only the timeout is allowed. It applies to each request, and no new attempt begins after it
+     */
+    default <T> CompletableFuture<T> transact(
+            Function<Transaction, ? extends CompletionStage<T>> function, WriteOptions options) {
+        return unwrap().transact(function, options);
+    }
+
+    /** Applies a batch atomically, on any shards. The result's revision is that of its shard. */
+    default CompletableFuture<BatchResult> transact(Batch batch) {
+        return transact(batch, WriteOptions.defaults());
+    }
+
+    /** Applies a batch atomically, on any shards. Of the options only the timeout is allowed. */
+    default CompletableFuture<BatchResult> transact(Batch batch, WriteOptions options) {
+        return unwrap().transact(batch, options);
+    }
+
+    /** Begins a transaction that the caller commits, and repeats after a conflict. The timeout applies to each request. */
+    default Transaction begin(Duration timeout) {
+        return unwrap().begin(timeout);
+    }
+
+    /** Starts a watch. It reports every change that begins after the future has completed. */
+    default CompletableFuture<Watch> watch(WatchRequest request) {
+        return unwrap().watch(request);
+    }
+
+    /** Returns the interface for earlier values of keys. */
+    default ClusterHistory history() {
+        return unwrap().history();
+    }
+
+    /** Returns the interface for leases. */
+    default Leases leases() {
+        return unwrap().leases();
+    }
+
+    /** Returns when a key expires; empty if it does not exist. Only the timeout of the options is used. */
+    default CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key, ReadOptions options) {
+        return unwrap().expiry(key, options);
+    }
+
+    /**
+     * Acquires the lock with this name, which is a key. Waiters are not served in order. Fails with KEY_EXISTS, up to a
+     * second after the options' limit for waiting has passed. Cancelling the future stops the wait.
+     */
+    default CompletableFuture<DistributedLock> lock(Bytes name, LockOptions options) {
+        return unwrap().lock(name, options);
+    }
+
+    /** Returns the election with this name, which is a key. */
+    default Election election(Bytes name) {
+        return new Election(this, name);
+    }
+
+    /**
+     * Deletes the keys that a scan finds, and returns their number. Not atomic: a key that exists throughout is deleted,
+     * but one that is written meanwhile may survive. After a failure some keys may be deleted; call it again.
+     */
+    default CompletableFuture<Long> deleteAll(ScanRequest keys) {
+        return ScanDeletion.run(this, keys);
+    }
+
+    /** Deletes the keys with a prefix that is not empty. See {@link #deleteAll}. */
+    default CompletableFuture<Long> deletePrefix(Bytes prefix) {
+        LimitChecks.checkKeyLength(prefix.size());
+        return deleteAll(ScanRequest.prefix(prefix));
+    }
+
+    /**
+     * Returns the client from {@link #connect} behind this one. A wrapper overrides this to offer transactions, watches,
+     * history, leases and locks, which then bypass it.
+     *
+     * @throws UnsupportedOperationException if there is none
+     */
+    default RingKvClient unwrap() {
+        throw new UnsupportedOperationException(getClass().getName() + " does not override RingKvClient.unwrap");
+    }
 
     /** Starts a scan over all shards, in key order. Nothing is sent until the first page is requested. */
     ScanCursor scan(ScanRequest request);

@@ -14,8 +14,10 @@ import java.util.Optional;
  * @param idempotencyKey makes a write apply once even if several clients send it, for example before and after a restart.
  *     The shard keeps the result for an hour and returns it for a repetition; a different write with that key on that shard
  *     fails with IDEMPOTENCY_KEY_REUSED. Needs feature level 2. Default: none
+ * @param expiry when the keys that the write sets are deleted. Needs feature level 2. By default a put removes the key's
+ *     expiry and an increment keeps it
  */
-public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey) {
+public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey, Optional<Expiry> expiry) {
 
     private static final WriteOptions DEFAULTS =
             new WriteOptions(Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS));
@@ -24,6 +26,12 @@ public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey) {
     public WriteOptions {
         LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
         Objects.requireNonNull(idempotencyKey, "idempotencyKey");
+        Objects.requireNonNull(expiry, "expiry");
+    }
+
+    /** Creates options without an expiry. */
+    public WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey) {
+        this(timeout, idempotencyKey, Optional.empty());
     }
 
     /** Creates options without an idempotency key. */
@@ -38,11 +46,21 @@ public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey) {
 
     /** Returns a copy with the given timeout. */
     public WriteOptions withTimeout(Duration changed) {
-        return new WriteOptions(changed, idempotencyKey);
+        return new WriteOptions(changed, idempotencyKey, expiry);
     }
 
     /** Returns a copy with the given idempotency key, which must be unique, such as a random UUID. */
     public WriteOptions withIdempotencyKey(Bytes key) {
-        return new WriteOptions(timeout, Optional.of(key));
+        return new WriteOptions(timeout, Optional.of(key), expiry);
+    }
+
+    /** Returns a copy whose keys are deleted after a time to live of 1 s to 365 days. */
+    public WriteOptions withTtl(Duration ttl) {
+        return new WriteOptions(timeout, idempotencyKey, Optional.of(Expiry.after(ttl)));
+    }
+
+    /** Returns a copy whose keys are deleted when the lease has ended. */
+    public WriteOptions withLease(LeaseId lease) {
+        return new WriteOptions(timeout, idempotencyKey, Optional.of(Expiry.with(lease)));
     }
 }

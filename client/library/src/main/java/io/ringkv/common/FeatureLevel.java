@@ -10,6 +10,9 @@ public final class FeatureLevel {
 
     public static final int HIGHEST = 2;
 
+    /** The first level with transactions, history, TTLs and leases. */
+    public static final int TRANSACTIONS = 2;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

@@ -380,6 +380,11 @@ public final class OperationRunner {
         sequences.leave(operation, code);
     }
 
+    /** Reserves sequence numbers for transactions. */
+    public Reservations reservations() {
+        return new Reservations(this, router, sequences);
+    }
+
     long sessionIdleMillis() {
         return sessionIdleMillis;
     }

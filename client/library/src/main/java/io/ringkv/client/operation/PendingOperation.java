@@ -73,6 +73,10 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     boolean done;
     boolean doubtful;
     boolean resolving;
+
+    /** Whether the sequence number was reserved for a transaction, which the shards may have abandoned. */
+    boolean reserved;
+
     int attempts;
     int redirects;
     Where where = Where.BELIEVED;

@@ -58,7 +58,8 @@ final class ReplyReader {
     /** Whether the shard knows a sequence number although no earlier attempt of this write can have reached its log. */
     private static boolean isOfAnotherWrite(OperationAttempt attempt, Reply reply, ErrorCode code) {
         PendingOperation operation = attempt.operation();
-        return (reply.getDuplicate() || code == ErrorCode.ABANDONED) && !operation.doubtful && !operation.done;
+        boolean isKnown = code == ErrorCode.ABANDONED ? !operation.reserved : reply.getDuplicate();
+        return isKnown && !operation.doubtful && !operation.done;
     }
 
     private static void learnAnswer(OperationAttempt attempt, Reply reply) {

@@ -50,8 +50,7 @@ final class SequenceAllocator {
         if (!operation.request.isWrite()) {
             return true;
         }
-        ShardSession<PendingOperation> session =
-                sessions.of(route.id(), route.record().incarnation());
+        ShardSession<PendingOperation> session = sessionOf(route);
         if (operation.session != null) {
             return true;
         }
@@ -82,7 +81,15 @@ final class SequenceAllocator {
             // A retried write may have waited for an election, so its latency does not predict the next one.
             session.answeredAfter(loop.clock().nanos() - operation.placedAtNanos);
         }
-        session.window().release(operation.sequence);
+        release(session, operation.sequence);
+    }
+
+    ShardSession<PendingOperation> sessionOf(ShardRoute route) {
+        return sessions.of(route.id(), route.record().incarnation());
+    }
+
+    void release(ShardSession<PendingOperation> session, long sequence) {
+        session.window().release(sequence);
         if (!closed && !session.waiting().isEmpty() && withRoom.add(session)) {
             // Deferred to avoid deep recursion: each waiting write may complete immediately and resume the next.
             loop.later(() -> admitWaiting(session));

@@ -27,4 +27,9 @@ public final class CallbackThreads {
                     + " thenCompose, or move to another thread with thenApplyAsync.");
         }
     }
+
+    /** Whether the current thread may wait for a reply. */
+    public static boolean mayBlock() {
+        return !IS_CALLBACK_THREAD.get();
+    }
 }

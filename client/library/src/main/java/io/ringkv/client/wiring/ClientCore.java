@@ -10,6 +10,7 @@ import io.ringkv.client.connection.ServerLinks;
 import io.ringkv.client.connection.StreamSettings;
 import io.ringkv.client.operation.OperationRunner;
 import io.ringkv.client.operation.PendingOperation;
+import io.ringkv.client.operation.Reservations;
 import io.ringkv.client.operation.RunnerSettings;
 import io.ringkv.client.operation.SessionCloser;
 import io.ringkv.client.route.MapSubscription;
@@ -52,9 +53,11 @@ public final class ClientCore {
     private final boolean closesSessions;
     private final AtomicBoolean closed = new AtomicBoolean();
     private final PendingFutures answers;
+    private final RandomGenerator random;
 
     private ClientCore(ClientOptions options, EventLoops loops, RandomGenerator random, ClientId client) {
         this.loops = loops;
+        this.random = random;
         this.ownsLoops = options.eventLoops().isEmpty();
         this.closesSessions = !options.oneShot();
         // One loop even if there are several: connections, callbacks and state then share a thread.
@@ -188,6 +191,21 @@ public final class ClientCore {
         } else {
             answers.awaitMap(answer, task);
         }
+    }
+
+    /** Runs the task when the next shard map arrives, unless the future has completed by then. */
+    public void whenMapChanges(CompletableFuture<?> answer, Runnable task) {
+        answers.awaitMap(answer, task);
+    }
+
+    /** Reserves sequence numbers for transactions. */
+    public Reservations reservations() {
+        return runner.reservations();
+    }
+
+    /** For jitter, and for spreading leases over the ring. */
+    public RandomGenerator random() {
+        return random;
     }
 
     private void mapLearned() {

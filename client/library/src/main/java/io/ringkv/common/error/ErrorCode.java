@@ -31,7 +31,7 @@ public enum ErrorCode {
     BATCH_SPANS_SHARDS(
             107,
             "The keys of the batch belong to more than one shard.",
-            "Give the keys a common hash tag, such as {user1}, or send one batch per shard."),
+            "Give the keys a common hash tag, such as {user1}, or use a transaction: ringkv txn, or transact in Java."),
     MALFORMED_FRAME(
             108,
             "The data received is not a valid protocol message.",
@@ -61,6 +61,16 @@ public enum ErrorCode {
             123,
             "The session token is malformed or belongs to another cluster.",
             "Start with a new, empty session file."),
+    TXN_TOO_LARGE(
+            124,
+            LIMIT,
+            "The transaction has more than 1000 operations, 64 shards or 2 MiB.",
+            "Use several smaller transactions."),
+    TTL_INVALID(125, "The time to live is out of range.", "Use 1 s to 365 days for a key, and 5 s to 1 h for a lease."),
+    CURSOR_INVALID(
+            126,
+            "The watch cursor is malformed, or belongs to another cluster or key.",
+            "Start the watch without a cursor."),
     TLS_FILE_INVALID(
             130,
             CONFIG,
@@ -79,6 +89,7 @@ public enum ErrorCode {
     SERVER_NOT_FOUND(202, "No server has this id or label.", "Run ringkv server list to see all servers."),
     SHARD_NOT_FOUND(203, "No shard has this number.", "Run ringkv shard list to see all shards."),
     MANAGER_NOT_FOUND(204, "No manager has this id or label.", "Run ringkv manager list to see all managers."),
+    LEASE_ENDED(205, "The lease has expired, was revoked or never existed.", "Grant a new lease."),
 
     CONDITION_FAILED(300, "A condition of the request does not hold.", "Read the current state before trying again."),
     VALUE_MISMATCH(301, "The key does not have the expected value.", "Read the key before trying again."),
@@ -94,6 +105,27 @@ public enum ErrorCode {
             "The cluster already exists with different members or settings.",
             "Use the existing cluster; run ringkv status to inspect it."),
     LABEL_IN_USE(307, "Another server in the cluster already has this label.", "Choose another label."),
+    TXN_CONFLICT(
+            308,
+            "Another client changed or locked a key that the transaction uses.",
+            "Run the transaction again, including its reads."),
+    LOCK_LOST(
+            309,
+            "The fencing token no longer holds its lock.",
+            "Stop the work that the lock protects, and acquire the lock again."),
+    HISTORY_GONE(
+            310,
+            "The shard no longer has its history at this revision.",
+            "Read the current state; to keep more history, see ringkv cluster set --help."),
+    RANGE_CHANGED(
+            311,
+            "The shard does not own the whole token range of the request.",
+            "Refresh the shard map and divide the range."),
+    REVISION_NOT_REACHED(
+            312,
+            "The shard has not reached this revision.",
+            "Use a revision of this key's shard; revisions of different shards do not compare."),
+    HOLD_ENDED(313, "The hold on the shard was released or has timed out.", "Start the cut again."),
 
     STALE(400, "The request is based on outdated information.", "Refresh the shard map or session and retry."),
     NOT_RESPONSIBLE(
@@ -154,6 +186,15 @@ public enum ErrorCode {
             607,
             "The client has used up its retry budget.",
             "Find out why so many requests fail; start with ringkv status."),
+    TOO_MANY_TRANSACTIONS(
+            608,
+            "The shard has reached its limit of 10000 unfinished transactions or 64 MiB.",
+            "Retry later; run ringkv status if the error persists."),
+    TOO_MANY_WATCHES(
+            609,
+            "The server has reached its limit of 10000 watches.",
+            "Watch a prefix instead of many keys, or add servers."),
+    TOO_MANY_LEASES(610, "The shard has reached its limit of 100000 leases.", "Attach several keys to one lease."),
     TOO_MANY_IDEMPOTENCY_KEYS(
             675,
             "The shard has no room for the result of another write with an idempotency key.",
@@ -203,7 +244,7 @@ public enum ErrorCode {
             813, "The shard manager has no reachable leader.", "Try again; data requests are not affected."),
     LOCKED(
             814,
-            "The key is locked by a transaction (reserved: this release has no transactions).",
+            "A transaction that is committing, or a backup that is starting, has locked the key.",
             "Retry after the suggested delay."),
     CLIENT_CLOSED(815, "The client was closed.", "Create a new client."),
     UNHEALTHY(816, ExitCode.UNHEALTHY, "A health check found a problem.", "Investigate the reported problems."),

@@ -128,6 +128,46 @@ public final class LimitChecks {
         }
     }
 
+    /**
+     * Checks the size of a transaction, or of its part on one shard.
+     *
+     * @throws RingKvException {@code TXN_TOO_LARGE}
+     */
+    public static void checkTransaction(int operations, int shards, long bytes) {
+        checkTransactionCount(operations, "reads and writes", Limits.MAX_TXN_OPERATIONS);
+        checkTransactionCount(shards, "shards", Limits.MAX_TXN_SHARDS);
+        checkTransactionCount(bytes, "bytes", Limits.MAX_TXN_BYTES);
+    }
+
+    private static void checkTransactionCount(long count, String unit, int limit) {
+        if (count > limit) {
+            throw new RingKvException(
+                    ErrorCode.TXN_TOO_LARGE, "The transaction has " + count + " " + unit + "; the limit is " + limit);
+        }
+    }
+
+    /**
+     * Checks the time to live of a key.
+     *
+     * @throws RingKvException {@code TTL_INVALID}
+     */
+    public static void checkTtlMillis(long millis) {
+        if (millis < Limits.MIN_TTL_MILLIS || millis > Limits.MAX_TTL_MILLIS) {
+            throw new RingKvException(ErrorCode.TTL_INVALID, "The key's TTL is " + millis + " ms");
+        }
+    }
+
+    /**
+     * Checks the time to live of a lease.
+     *
+     * @throws RingKvException {@code TTL_INVALID}
+     */
+    public static void checkLeaseMillis(long millis) {
+        if (millis < Limits.MIN_LEASE_MILLIS || millis > Limits.MAX_LEASE_MILLIS) {
+            throw new RingKvException(ErrorCode.TTL_INVALID, "The lease's TTL is " + millis + " ms");
+        }
+    }
+
     private static boolean isLabelCharacter(int c) {
         return (c >= 'a' && c <= 'z')
                 || (c >= 'A' && c <= 'Z')

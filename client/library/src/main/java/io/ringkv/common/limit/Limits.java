@@ -92,6 +92,36 @@ public final class Limits {
     /** The size of the digest that stands for an idempotency key. */
     public static final int IDEMPOTENCY_DIGEST_BYTES = 16;
 
+    /** Maximum number of reads and writes in a transaction. */
+    public static final int MAX_TXN_OPERATIONS = 1000;
+
+    /** Maximum number of shards in a transaction. */
+    public static final int MAX_TXN_SHARDS = 64;
+
+    /** Maximum size of a transaction: the keys that it reads, and the keys and values that it writes, as encoded. */
+    public static final int MAX_TXN_BYTES = 2 * MIB;
+
+    /** Shortest time to live of a key. */
+    public static final long MIN_TTL_MILLIS = 1_000;
+
+    /** Longest time to live of a key. */
+    public static final long MAX_TTL_MILLIS = 365 * 24 * 60 * 60 * 1000L;
+
+    /** Shortest time to live of a lease. */
+    public static final long MIN_LEASE_MILLIS = 5_000;
+
+    /** Longest time to live of a lease. */
+    public static final long MAX_LEASE_MILLIS = 60 * 60 * 1000L;
+
+    /** The size of a lease id. */
+    public static final int LEASE_ID_BYTES = 16;
+
+    /** Maximum number of leases of a shard. */
+    public static final int MAX_LEASES = 100_000;
+
+    /** Maximum number of watches that wait on one server. A watch of a prefix counts once for each shard. */
+    public static final int MAX_WATCHES = 10_000;
+
     /** The default timeout of a request. */
     public static final int DEFAULT_REQUEST_TIMEOUT_MILLIS = 5_000;
 

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *       is answered with {@code ATTEMPT_IN_DOUBT}, never with a definite rejection.
  *   <li>Writes of one client enter the log in the order in which they were offered.
  *   <li>A duplicate of a queued or in-flight operation is not proposed again; it gets the outcome of the original.
- *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately.
+ *   <li>The queue stays within {@link BatchLimits}; further writes are rejected immediately, unless they are urgent.
  *   <li>A write whose deadline passes before it is proposed is dropped.
  * </ul>
  *
@@ -121,7 +121,7 @@ public final class ShardBatcher {
             metrics.joined();
             return null;
         }
-        String noRoom = waiting.checkRoom(write);
+        String noRoom = write.operation().type().isUrgent() ? null : waiting.checkRoom(write);
         if (noRoom != null) {
             return new Refusal(ErrorCode.SHARD_QUEUE_FULL, noRoom);
         }

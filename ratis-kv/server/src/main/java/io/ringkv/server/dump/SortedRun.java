@@ -35,7 +35,8 @@ final class SortedRun implements Closeable {
         try (DataOutputStream out = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file)))) {
             byte[] start = prefix;
             while (start != null) {
-                ScanPage page = reader.scan(new ScanRange(start, null, PAGE_RECORDS, PAGE_BYTES, false));
+                ScanPage page =
+                        reader.ignoringLocks().scan(new ScanRange(start, null, PAGE_RECORDS, PAGE_BYTES, false));
                 start = page.next();
                 for (StoredRecord record : page.records()) {
                     byte[] key = record.key();

@@ -6,7 +6,6 @@ import io.ringkv.server.engine.ReplicaEngines.Services;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.EntryOutcome;
-import io.ringkv.server.shard.IntentLookup;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;
@@ -72,7 +71,7 @@ final class ReplicaEngine implements ShardEngine {
         this.snapshots = new SnapshotCycle(identity, services, directory);
         this.layers = new LayeredStore(store, services.budget(), this::requestDrain);
         this.state = state;
-        this.applier = new ShardApplier(state, layers, IntentLookup.NONE);
+        this.applier = new ShardApplier(state, layers);
         this.configuration = configuration;
         visible.publish(view(position, ChangeSet.EMPTY));
     }
@@ -106,8 +105,10 @@ final class ReplicaEngine implements ShardEngine {
                 ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry));
                 StateView newest = view(position, applied.changes());
                 visible.publish(newest);
+                state.transactions().publishReleases();
                 layers.write(applied.changes());
-                visible.rearrange(newest.settled());
+                // Watches read the newest changes from the heap, even if the write buffer had no room for them.
+                visible.rearrange(state.control().getHistoryOn() ? newest : newest.settled());
                 ShardMeta meta = state.meta();
                 return new EntryOutcome(position, meta == null ? 0 : meta.revision(), applied.outcomes());
             } catch (Throwable unexpected) {
@@ -311,7 +312,7 @@ final class ReplicaEngine implements ShardEngine {
         LayeredStore old = layers;
         layers = new LayeredStore(store, services.budget(), this::requestDrain);
         state = newState;
-        applier = new ShardApplier(newState, layers, IntentLookup.NONE);
+        applier = new ShardApplier(newState, layers);
         configuration = newConfiguration;
         old.discard();
     }

@@ -1,6 +1,7 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.common.id.ShardId;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.CleanMarker;
@@ -91,6 +92,7 @@ public final class ReplicaEngines implements ShardEngines {
         ShardStore store;
         try {
             store = services.stores().open(file);
+            cacheRecords(store, marker.state());
         } catch (IOException e) {
             LOG.warn("event=store-refused shard={} cause=\"{}\"", identity.shard(), e.getMessage());
             return null;
@@ -124,5 +126,21 @@ public final class ReplicaEngines implements ShardEngines {
         }
         CleanMarker marker = ReplicaDirectory.open(directory).readMarker();
         return marker == null ? Position.NONE : marker.position();
+    }
+
+    /** Restores the part of the state that is an index of records. */
+    private static void cacheRecords(ShardStore store, ShardState state) throws IOException {
+        if (state.internalCounts().records() == 0) {
+            return;
+        }
+        try {
+            ShardStore.StoreCursor cursor = store.cursor(new byte[] {InternalKey.INTENT});
+            while (cursor.next() && cursor.key()[0] <= InternalKey.META) {
+                state.cache(cursor.key(), cursor.record(), true);
+            }
+        } catch (RuntimeException | AssertionError | InternalError e) {
+            store.discard();
+            throw new IOException("The store cannot be read: " + e.getMessage(), e);
+        }
     }
 }

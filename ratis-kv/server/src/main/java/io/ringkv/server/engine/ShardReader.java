@@ -2,7 +2,9 @@ package io.ringkv.server.engine;
 
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: any number of threads, at the same time as apply. Invariant: a read sees every entry as a whole or not
  * at all, and two reads, one after the other, never go back in time. One call (a page, a multi-get) is one state.
+ *
+ * <p>A read of several keys or of a range throws {@link KeyLockedException} if a transaction has locked one of them in the
+ * state that it sees; a scan ends its page before such a key if it can. A read of one key does not look at locks.
  *
  * <p>All methods throw {@link EngineClosedException} when the replica has been closed or has failed.
  */
@@ -49,4 +54,20 @@ public interface ShardReader {
 
     /** Index of the last applied entry (of any kind), published after the entry is visible to reads. */
     long appliedIndex();
+
+    /** The state of transactions, history and expiry. Never waits. */
+    ShardSummary summary();
+
+    /** Runs a bounded query on one state of a shard that has been created. */
+    <T> T query(Function<ShardView, T> query);
+
+    /** Like {@link #query}, but never touches the store and never waits; null if it would have to. */
+    default <T> @Nullable T queryHeap(Function<ShardView, T> query) {
+        return null;
+    }
+
+    /** A reader of the same state that does not wait for transactions. */
+    default ShardReader ignoringLocks() {
+        return this;
+    }
 }

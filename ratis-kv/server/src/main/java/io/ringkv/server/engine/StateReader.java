@@ -5,6 +5,8 @@ import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.txn.TransactionTable;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import java.util.ArrayList;
@@ -28,13 +30,19 @@ final class StateReader implements ShardReader {
 
     private final VisibleState visible;
     private final Consumer<Throwable> onDamage;
+    private final boolean seesLocks;
 
     /**
      * @param onDamage notified of store errors; called outside of all locks
      */
     StateReader(VisibleState visible, Consumer<Throwable> onDamage) {
+        this(visible, onDamage, true);
+    }
+
+    private StateReader(VisibleState visible, Consumer<Throwable> onDamage, boolean seesLocks) {
         this.visible = visible;
         this.onDamage = onDamage;
+        this.seesLocks = seesLocks;
     }
 
     @Override
@@ -57,13 +65,19 @@ final class StateReader implements ShardReader {
                 : visible.tryReadConsistently(read));
     }
 
-    private static @Nullable List<@Nullable StoredRecord> getAll(
+    private @Nullable List<@Nullable StoredRecord> getAll(
             StateView view, List<byte[]> keys, long byteLimit, boolean heapOnly) {
         List<@Nullable StoredRecord> records = new ArrayList<>(keys.size());
         long bytes = 0;
         int found = 0;
         for (byte[] key : keys) {
             byte[] internalKey = InternalKey.data(key);
+            TransactionTable.Lock lock = seesLocks && keys.size() > 1
+                    ? view.counts().summary().transactions().lockOf(internalKey)
+                    : null;
+            if (lock != null) {
+                throw new KeyLockedException(lock);
+            }
             byte[] encoded = heapOnly ? view.onHeap(internalKey) : view.record(internalKey);
             if (heapOnly && encoded == null) {
                 return null;
@@ -86,7 +100,7 @@ final class StateReader implements ShardReader {
             return null;
         }
         DataRecord record = DataRecord.parse(bytes);
-        return new StoredRecord(key, record.value(), record.createRevision(), record.modRevision(), record.version());
+        return new StoredRecord(key, record.value(), record);
     }
 
     @Override
@@ -94,9 +108,14 @@ final class StateReader implements ShardReader {
         return guarded(() -> visible.readConsistently(view -> scan(view, range)));
     }
 
-    private static ScanPage scan(StateView view, ScanRange range) {
+    private ScanPage scan(StateView view, ScanRange range) {
         byte[] end = range.end() == null ? InternalKey.dataEnd() : InternalKey.data(range.end());
-        StoreCursor cursor = view.cursor(InternalKey.data(range.start()));
+        byte[] start = InternalKey.data(range.start());
+        TransactionTable.Lock first =
+                seesLocks ? view.counts().summary().transactions().firstLock(start) : null;
+        TransactionTable.Lock lock = first != null && Arrays.compareUnsigned(first.dataKey(), end) < 0 ? first : null;
+        end = lock == null ? end : lock.dataKey();
+        StoreCursor cursor = view.cursor(start);
         List<StoredRecord> records = new ArrayList<>();
         long bytes = 0;
         long read = 0;
@@ -116,8 +135,14 @@ final class StateReader implements ShardReader {
             read += stored.length;
             DataRecord record = DataRecord.parse(stored);
             byte[] value = range.keysOnly() ? NO_VALUE : record.value();
-            records.add(new StoredRecord(key, value, record.createRevision(), record.modRevision(), record.version()));
+            records.add(new StoredRecord(key, value, record));
             bytes += key.length + value.length;
+        }
+        if (lock != null && next == null) {
+            if (records.isEmpty()) {
+                throw new KeyLockedException(lock);
+            }
+            next = InternalKey.userKey(lock.dataKey());
         }
         ShardMeta meta = view.meta();
         return new ScanPage(records, next, meta == null ? 0 : meta.revision());
@@ -138,6 +163,76 @@ final class StateReader implements ShardReader {
         return open().position().index();
     }
 
+    @Override
+    public ShardSummary summary() {
+        return open().counts().summary();
+    }
+
+    @Override
+    public <T> T query(Function<ShardView, T> query) {
+        return guarded(() -> visible.readConsistently(view -> query.apply(new View(view, false))));
+    }
+
+    @Override
+    public <T> @Nullable T queryHeap(Function<ShardView, T> query) {
+        return this.<@Nullable T>guarded(() -> {
+            try {
+                return visible.tryReadConsistently(view -> query.apply(new View(view, true)));
+            } catch (NotOnHeapException e) {
+                return null;
+            }
+        });
+    }
+
+    @Override
+    public ShardReader ignoringLocks() {
+        return new StateReader(visible, onDamage, false);
+    }
+
+    private record View(StateView state, boolean heapOnly) implements ShardView {
+        @Override
+        public ShardMeta meta() {
+            ShardMeta meta = state.meta();
+            if (meta == null) {
+                throw new EngineClosedException("The shard's first entry is not applied yet.");
+            }
+            return meta;
+        }
+
+        @Override
+        public ShardSummary summary() {
+            return state.counts().summary();
+        }
+
+        @Override
+        public byte @Nullable [] record(byte[] key) {
+            if (!heapOnly) {
+                return state.record(key);
+            }
+            byte[] found = state.onHeap(key);
+            if (found == null) {
+                throw new NotOnHeapException();
+            }
+            return ChangeSet.isTombstone(found) ? null : found;
+        }
+
+        @Override
+        public StoreCursor cursor(byte[] from) {
+            if (heapOnly) {
+                throw new NotOnHeapException();
+            }
+            return state.cursor(from);
+        }
+    }
+
+    private static final class NotOnHeapException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        NotOnHeapException() {
+            super("The query needs the store.", null, false, false);
+        }
+    }
+
     private StateView open() {
         StateView view = visible.view();
         if (view == null) {
@@ -153,7 +248,7 @@ final class StateReader implements ShardReader {
     private <T extends @Nullable Object> T guarded(Supplier<T> read) {
         try {
             return read.get();
-        } catch (EngineClosedException e) {
+        } catch (EngineClosedException | KeyLockedException e) {
             throw e;
         } catch (RuntimeException | AssertionError | InternalError e) {
             onDamage.accept(new StoreException("Reading the store failed: " + e.getMessage(), e));

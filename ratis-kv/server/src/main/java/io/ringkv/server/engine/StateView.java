@@ -6,6 +6,7 @@ import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.buffer.MergedCursor;
 import java.util.Iterator;
@@ -42,6 +43,7 @@ record StateView(
      * @param sessionBytes what they count for
      * @param sessionOwners a live view, which may be ahead of this state
      * @param contents digest of records and sessions
+     * @param summary transactions, history and expiry
      */
     record Counts(
             long keys,
@@ -49,15 +51,17 @@ record StateView(
             int sessions,
             long sessionBytes,
             Map<Long, ClientId> sessionOwners,
-            Digest contents) {
+            Digest contents,
+            ShardSummary summary) {
         static Counts of(ShardState state) {
             return new Counts(
-                    state.keys() - state.idempotencyBuckets(),
+                    state.keys() - state.internalCounts().records(),
                     state.dataBytes(),
                     state.sessions().size(),
                     state.sessions().bytes(),
                     state.sessions().owners(),
-                    state.contentsDigest());
+                    state.contentsDigest(),
+                    state.summary());
         }
     }
 

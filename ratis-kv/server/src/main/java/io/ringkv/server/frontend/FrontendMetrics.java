@@ -30,7 +30,8 @@ public final class FrontendMetrics {
             OperationType.OPERATION_TYPE_COMPARE_AND_SET,
             OperationType.OPERATION_TYPE_INCREMENT,
             OperationType.OPERATION_TYPE_BATCH,
-            OperationType.OPERATION_TYPE_IDEMPOTENT);
+            OperationType.OPERATION_TYPE_IDEMPOTENT,
+            OperationType.OPERATION_TYPE_TXN);
     private static final List<ErrorFamily> EXECUTED =
             List.of(ErrorFamily.OK, ErrorFamily.NOT_FOUND, ErrorFamily.CONDITION_FAILED);
     private static final List<ErrorFamily> FAILED = List.of(

@@ -2,6 +2,7 @@ package io.ringkv.server.frontend;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,10 @@ public final class RangeCheck {
 
     /** Why the shard cannot serve the keys; null when it can. */
     public static @Nullable Refusal check(OperationBody body, ShardMeta meta, RedirectHints records) {
+        MessageBody parsed = body.parsed();
+        if (parsed != null && !parsed.routedByToken()) {
+            return null;
+        }
         int inside = body.keysInside(meta.range());
         if (inside == body.keyCount()) {
             return null;

@@ -60,4 +60,10 @@ public final class RedirectHints {
         ShardMap map = source.shardMap();
         return map == null || request.shard < 1 ? null : map.shard(new ShardId(request.shard));
     }
+
+    /** Whether this server's map has the shard. */
+    boolean knows(int shard) {
+        ShardMap map = source.shardMap();
+        return map != null && shard >= 1 && map.shard(new ShardId(shard)) != null;
+    }
 }

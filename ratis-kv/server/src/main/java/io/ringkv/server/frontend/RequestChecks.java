@@ -30,7 +30,23 @@ final class RequestChecks {
                     OPERATION_TYPE_SCAN,
                     OPERATION_TYPE_OPEN,
                     OPERATION_TYPE_CLOSE,
-                    OPERATION_TYPE_RESOLVE -> type;
+                    OPERATION_TYPE_RESOLVE,
+                    OPERATION_TYPE_TXN,
+                    OPERATION_TYPE_GRANT,
+                    OPERATION_TYPE_REVOKE,
+                    OPERATION_TYPE_SCAN_AT,
+                    OPERATION_TYPE_CHANGES,
+                    OPERATION_TYPE_VERSIONS,
+                    OPERATION_TYPE_LEASES,
+                    OPERATION_TYPE_PREPARE,
+                    OPERATION_TYPE_COMMIT,
+                    OPERATION_TYPE_ABORT,
+                    OPERATION_TYPE_DECIDE,
+                    OPERATION_TYPE_RENEW,
+                    OPERATION_TYPE_RETAIN,
+                    OPERATION_TYPE_HOLD,
+                    OPERATION_TYPE_CUT,
+                    OPERATION_TYPE_RELEASE -> type;
             default -> null;
         };
     }
@@ -45,9 +61,8 @@ final class RequestChecks {
     }
 
     static boolean isRead(OperationType type) {
-        return type == OperationType.OPERATION_TYPE_GET
-                || type == OperationType.OPERATION_TYPE_MULTI_GET
-                || type == OperationType.OPERATION_TYPE_SCAN;
+        return type.getNumber() >= OperationType.OPERATION_TYPE_GET_VALUE
+                && type.getNumber() < OperationType.OPERATION_TYPE_OPEN_VALUE;
     }
 
     /**
@@ -97,7 +112,7 @@ final class RequestChecks {
                     ErrorCode.INVALID_ARGUMENT,
                     "The client id is not valid; it must have " + RequestHeader.CLIENT_ID_BYTES + " bytes, not all 0");
         }
-        if (type == OperationType.OPERATION_TYPE_OPEN) {
+        if (!logType(type).inSession()) {
             return null;
         }
         boolean isWrite = logType(type).isWrite();

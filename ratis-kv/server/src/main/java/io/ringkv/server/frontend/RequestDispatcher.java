@@ -1,6 +1,5 @@
 package io.ringkv.server.frontend;
 
-import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -12,6 +11,7 @@ import io.ringkv.server.batch.WriteOperation;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.ReadExecutor;
@@ -41,6 +41,7 @@ final class RequestDispatcher {
     private final ShardBatchers batchers;
     private final ReadExecutor reads;
     private final DiskWatch disk;
+    private final LockedWriters lockedWriters = new LockedWriters();
     private volatile ServingState state = ServingState.STARTING;
 
     RequestDispatcher(
@@ -152,22 +153,11 @@ final class RequestDispatcher {
         if (meta == null) {
             return Refusal.of(ErrorCode.LEADER_NOT_READY, "The first entry of the shard is not applied yet");
         }
-        if (type == OperationType.OPERATION_TYPE_IDEMPOTENT && meta.level() == FeatureLevel.LOWEST) {
-            // A replica of the first release would stop at this type.
-            return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence("An idempotency key needs feature level 2, and shard " + request.shard + " is at level 1")
-                    .advice("Run ringkv cluster upgrade")
-                    .build());
-        }
-        Refusal outside = RangeCheck.check(body, meta, context.records());
-        if (outside != null) {
-            return outside;
-        }
-        String tooFull = body.grows() ? disk.growthRefusal() : null;
-        if (tooFull != null) {
-            return Refusal.of(ErrorCode.READ_ONLY, tooFull);
-        }
         LogOperationType logType = RequestChecks.logType(type);
+        Refusal refusal = checkWrite(logType, body, meta);
+        if (refusal != null) {
+            return refusal;
+        }
         boolean opens = type == OperationType.OPERATION_TYPE_OPEN || (logType.isWrite() && request.session == 0);
         if (opens || (logType.isWrite() && request.floor != request.sequence)) {
             Refusal full = SessionTableLimit.check(
@@ -194,8 +184,38 @@ final class RequestDispatcher {
                 request.frame,
                 request.bodyOffset,
                 request.bodyLength);
-        batchers.of(replica).offer(new WriteRequest(exchange, operation, context));
+        batchers.of(replica).offer(new WriteRequest(exchange, operation, context, body, lockedWriters));
         return null;
+    }
+
+    private @Nullable Refusal checkWrite(LogOperationType type, OperationBody body, ShardMeta meta) {
+        if (meta.level() < type.firstLevel()) {
+            // A replica of an earlier release would stop at this type.
+            String feature = type == LogOperationType.IDEMPOTENT
+                    ? "An idempotency key"
+                    : "A transaction, watch, TTL, lease or backup";
+            return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence(feature + " needs feature level " + type.firstLevel() + ", and shard " + meta.shard()
+                            + " is at level " + meta.level())
+                    .advice("Run ringkv cluster upgrade")
+                    .build());
+        }
+        Refusal outside = RangeCheck.check(body, meta, context.records());
+        if (outside != null) {
+            return outside;
+        }
+        MessageBody parsed = body.parsed();
+        if (parsed != null && !parsed.shards().stream().allMatch(context.records()::knows)) {
+            // Nobody could ever finish such a transaction.
+            return Refusal.of(
+                    ErrorCode.UNAVAILABLE, "The transaction names a shard that is not in this server's shard map");
+        }
+        if (type == LogOperationType.PREPARE
+                && lockedWriters.arePending(body, context.clock().nanos())) {
+            return Refusal.of(ErrorCode.TXN_CONFLICT, "A write is waiting for a key of the transaction");
+        }
+        String tooFull = body.grows() ? disk.growthRefusal() : null;
+        return tooFull == null ? null : Refusal.of(ErrorCode.READ_ONLY, tooFull);
     }
 
     private Refusal noReplica(RequestHeader request) {

@@ -7,6 +7,7 @@ import io.ringkv.server.batch.PendingWrite;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.batch.WriteOperation;
 import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
@@ -14,11 +15,20 @@ import org.jspecify.annotations.Nullable;
 final class WriteRequest extends PendingWrite {
     private final Exchange exchange;
     private final FrontendContext context;
+    private final OperationBody body;
+    private final LockedWriters lockedWriters;
 
-    WriteRequest(Exchange exchange, WriteOperation operation, FrontendContext context) {
+    WriteRequest(
+            Exchange exchange,
+            WriteOperation operation,
+            FrontendContext context,
+            OperationBody body,
+            LockedWriters lockedWriters) {
         super(operation, exchange.deadlineNanos());
         this.exchange = exchange;
         this.context = context;
+        this.body = body;
+        this.lockedWriters = lockedWriters;
     }
 
     @Override
@@ -33,6 +43,9 @@ final class WriteRequest extends PendingWrite {
 
     @Override
     protected void complete(OperationOutcome outcome, long revision) {
+        if (outcome.code() == ErrorCode.LOCKED) {
+            lockedWriters.noteLocked(body, context.clock().nanos());
+        }
         EncodedReply answer = EncodedReply.of(outcome);
         if (outcome.code() != ErrorCode.OK || outcome.revision() == 0) {
             answer.withRevisionSeen(revision);

@@ -1,5 +1,7 @@
 package io.ringkv.server.log;
 
+import io.ringkv.common.FeatureLevel;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +23,12 @@ public enum LogOperationType {
     BATCH(5, true),
     /** One of the former, once per idempotency key. From level 2. */
     IDEMPOTENT(6, true),
+    /** Commits a transaction. From level 2, like the two below. */
+    TXN(7, true),
+    /** Creates a lease. */
+    GRANT(8, true),
+    /** Ends a lease. */
+    REVOKE(9, true),
 
     /** Opens or finds the session of a client. */
     OPEN(64, false),
@@ -28,7 +36,7 @@ public enum LogOperationType {
     CLOSE(65, true),
     /** Resolves the unknown outcome of a write. */
     RESOLVE(66, true),
-    /** Forgets idle sessions; proposed by servers only, as all that follow. */
+    /** Forgets idle sessions; proposed by servers only, like the four below. */
     EXPIRE(67, false),
     /** Begins the shard. */
     CREATE_SHARD(68, false),
@@ -37,9 +45,34 @@ public enum LogOperationType {
     /** Raises the level. */
     SET_LEVEL(70, false),
     /** Starts a new incarnation of the shard from the current state. */
-    RESTORE_MARK(80, false);
+    RESTORE_MARK(80, false),
+    /** Locks the keys of a transaction's part. From level 2, like all that follow. */
+    PREPARE(75, false),
+    /** Applies prepared parts. */
+    COMMIT(76, false),
+    /** Drops prepared parts. */
+    ABORT(77, false),
+    /** Pauses writes and pins the revision. */
+    CUT(78, false),
+    /** Asks the home for the outcome of a transaction, and abandons it if it has none. */
+    DECIDE(81, false),
+    /** Extends a lease. */
+    RENEW(82, false),
+    /** Turns history on. */
+    RETAIN(83, false),
+    /** Refuses new parts for a while. */
+    HOLD(84, false),
+    /** Ends a hold. */
+    RELEASE(85, false),
+    /** Drops commit records. */
+    FORGET(86, false),
+    /** Deletes keys and leases that have expired. */
+    EXPIRE_KEYS(87, false),
+    /** Deletes old history. */
+    TRIM(88, false);
 
-    private static final LogOperationType[] BY_NUMBER = new LogOperationType[RESTORE_MARK.number + 1];
+    private static final LogOperationType[] BY_NUMBER = new LogOperationType
+            [Stream.of(values()).mapToInt(LogOperationType::number).max().orElseThrow() + 1];
 
     static {
         for (LogOperationType type : values()) {
@@ -71,8 +104,20 @@ public enum LogOperationType {
         return inSession;
     }
 
-    /** Whether it changes keys, and may therefore open its session on the way. */
+    /** Whether it has a sequence number, and may therefore open its session on the way. */
     public boolean isWrite() {
-        return number <= IDEMPOTENT.number;
+        return inSession && number < OPEN.number;
+    }
+
+    /** The lowest feature level at which a log may hold it. */
+    public int firstLevel() {
+        boolean isOld =
+                number <= BATCH.number || (number >= OPEN.number && number <= SET_LEVEL.number) || this == RESTORE_MARK;
+        return isOld ? FeatureLevel.LOWEST : FeatureLevel.TRANSACTIONS;
+    }
+
+    /** Whether it frees locks or keeps a lease alive, and must therefore pass a full queue. */
+    public boolean isUrgent() {
+        return this == COMMIT || this == ABORT || this == DECIDE || this == RENEW || this == RELEASE;
     }
 }

@@ -3,6 +3,7 @@ package io.ringkv.server.main;
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -79,6 +80,7 @@ import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
+import io.ringkv.server.upkeep.ShardUpkeep;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
@@ -198,6 +200,7 @@ public final class ServerProcess implements AutoCloseable {
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
         this.gateway = openGateway(loops, channels);
+        startUpkeep();
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
         clientListener.serve(
@@ -283,6 +286,15 @@ public final class ServerProcess implements AutoCloseable {
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
                         tls.raft()),
                 meters));
+    }
+
+    private void startUpkeep() {
+        closing.add(new ShardUpkeep(
+                host,
+                new ShardLogEntries(id(), wallClock),
+                disk,
+                this::shardMap,
+                () -> ShardCalls.of(gateway.client())));
     }
 
     private MaintenanceService startCompaction() {

@@ -5,9 +5,12 @@ import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The reader of a replica that is not open and therefore has no state. */
@@ -53,5 +56,15 @@ final class ClosedShardReader implements ShardReader {
     @Override
     public long appliedIndex() {
         return -1;
+    }
+
+    @Override
+    public ShardSummary summary() {
+        throw closed();
+    }
+
+    @Override
+    public <T> T query(Function<ShardView, T> query) {
+        throw closed();
     }
 }

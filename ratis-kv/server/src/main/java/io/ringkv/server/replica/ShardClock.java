@@ -3,20 +3,19 @@ package io.ringkv.server.replica;
 import io.ringkv.common.time.NanoClock;
 
 /**
- * The logical time of a shard, used for session expiry: the milliseconds for which it has had a leader. A leader
+ * The logical time of a shard, used for all expiry: the milliseconds for which it has had a leader. A leader
  * continues from the applied shard time using a monotonic clock, so the time stops while there is no leader and never
  * jumps.
  *
  * <p>It does not jump after a pause of the leader's process either: at most {@value #MAX_STEP_MILLIS} ms pass between
- * two readings. Otherwise idle sessions would expire as soon as the process resumes, before the requests waiting in its
- * connections are read, and a late duplicate of a write would no longer find its session. A leader reads the clock at
- * least every few seconds: for each entry, and to find idle sessions.
+ * two readings. Otherwise idle sessions and leases would expire as soon as the process resumes, before the requests
+ * waiting in its connections are read. A leader reads the clock for each entry, and four times a second.
  *
  * <p>Thread-safe.
  */
 final class ShardClock {
     /** Maximum advance between two readings. */
-    static final long MAX_STEP_MILLIS = 10_000;
+    static final long MAX_STEP_MILLIS = 1_000;
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 

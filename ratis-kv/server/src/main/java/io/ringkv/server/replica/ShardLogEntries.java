@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import com.google.protobuf.MessageLite;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.TokenRange;
@@ -101,6 +102,11 @@ public final class ShardLogEntries {
     /** An entry that changes no key or session, in a form that every release applies. */
     public byte[] noOp(ShardMeta meta, long shardTimeMillis) {
         return expire(meta, shardTimeMillis, List.of());
+    }
+
+    /** An entry with one operation that has no session. */
+    public byte[] operation(ShardMeta meta, long shardTimeMillis, LogOperationType type, MessageLite body) {
+        return finish(type, body.toByteArray(), header(meta, shardTimeMillis));
     }
 
     private EntryHeader header(ShardMeta meta, long shardTimeMillis) {

@@ -1,9 +1,6 @@
 package io.ringkv.server.shard;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.Parser;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
@@ -17,6 +14,7 @@ import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.CreateShardOp;
 import io.ringkv.server.proto.ExpireOp;
 import io.ringkv.server.proto.FenceOp;
@@ -47,7 +45,7 @@ final class ControlOperations {
             return outcome(ErrorCode.OK, 0);
         }
         try {
-            CreateShardOp body = parse(CreateShardOp.parser(), operation);
+            CreateShardOp body = Protobuf.body(CreateShardOp.parser(), operation);
             if (body.getShard() != header.shard() || body.getIncarnation() != header.incarnation()) {
                 return outcome(ErrorCode.INVALID_ARGUMENT, 0);
             }
@@ -81,7 +79,7 @@ final class ControlOperations {
     OperationOutcome fence(OperationCursor operation) {
         ShardMeta meta = existing();
         try {
-            FenceOp body = parse(FenceOp.parser(), operation);
+            FenceOp body = Protobuf.body(FenceOp.parser(), operation);
             if (body.getReplicaEpoch() <= meta.replicaEpoch()) {
                 return outcome(ErrorCode.STALE_INSTRUCTION, meta.replicaEpoch());
             }
@@ -96,7 +94,7 @@ final class ControlOperations {
     OperationOutcome setLevel(OperationCursor operation) throws EntryFormatException {
         ShardMeta meta = existing();
         try {
-            SetLevelOp body = parse(SetLevelOp.parser(), operation);
+            SetLevelOp body = Protobuf.body(SetLevelOp.parser(), operation);
             checkLevel(body.getLevel());
             int level = Math.max(meta.level(), body.getLevel());
             if (level != meta.level()) {
@@ -112,7 +110,7 @@ final class ControlOperations {
     OperationOutcome expire(OperationCursor operation) {
         ShardMeta meta = existing();
         try {
-            ExpireOp body = parse(ExpireOp.parser(), operation);
+            ExpireOp body = Protobuf.body(ExpireOp.parser(), operation);
             if (body.getSessionsCount() > SessionTable.MAX_EXPIRED_PER_ENTRY) {
                 return outcome(ErrorCode.INVALID_ARGUMENT, 0);
             }
@@ -137,7 +135,7 @@ final class ControlOperations {
     OperationOutcome restoreMark(OperationCursor operation) {
         ShardMeta meta = existing();
         try {
-            RestoreMarkOp body = parse(RestoreMarkOp.parser(), operation);
+            RestoreMarkOp body = Protobuf.body(RestoreMarkOp.parser(), operation);
             if (body.getIncarnation() <= meta.incarnation()) {
                 return outcome(ErrorCode.STALE_INSTRUCTION, meta.incarnation());
             }
@@ -154,7 +152,7 @@ final class ControlOperations {
 
     /** Reads the body of an OPEN; its fields are told by the accessors below. */
     void readOpen(OperationCursor operation) {
-        OpenOp body = parse(OpenOp.parser(), operation);
+        OpenOp body = Protobuf.body(OpenOp.parser(), operation);
         ByteReader client = sixteenBytes(body.getClientId());
         clientHigh = client.readLong();
         clientLow = client.readLong();
@@ -175,7 +173,7 @@ final class ControlOperations {
 
     /** The sequence that a RESOLVE asks for. */
     long readResolve(OperationCursor operation) {
-        return parse(ResolveOp.parser(), operation).getSequence();
+        return Protobuf.body(ResolveOp.parser(), operation).getSequence();
     }
 
     private ShardMeta existing() {
@@ -203,18 +201,6 @@ final class ControlOperations {
             throw new MalformedBytesException("identity of " + bytes.size() + " bytes (expected: " + UUID_BYTES + ")");
         }
         return new ByteReader(bytes.toByteArray());
-    }
-
-    private static <T> T parse(Parser<T> parser, OperationCursor operation) {
-        try {
-            CodedInputStream in =
-                    CodedInputStream.newInstance(operation.array(), operation.bodyOffset(), operation.bodyLength());
-            T message = parser.parseFrom(in);
-            in.checkLastTagWas(0);
-            return message;
-        } catch (InvalidProtocolBufferException e) {
-            throw new MalformedBytesException("body of " + operation.type() + ": " + e.getMessage());
-        }
     }
 
     private static OperationOutcome outcome(ErrorCode code, long number) {

@@ -1,8 +1,12 @@
 package io.ringkv.server.shard;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.rpc.Entry;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.log.MalformedBytesException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The record stored under a data key, read in place: revisions, version count, optional tagged fields, value. The
@@ -28,7 +32,7 @@ public record DataRecord(
         int fieldsLength,
         int valueOffset) {
 
-    /** Tag reserved for the expiry, in shard time. */
+    /** Tag of the expiry: a varint, in shard time. */
     public static final int TAG_EXPIRY = 1;
 
     /** Tag reserved for the intent or transaction that wrote the record. */
@@ -39,6 +43,9 @@ public record DataRecord(
 
     /** Tag reserved for the content type. */
     public static final int TAG_CONTENT_TYPE = 4;
+
+    /** Tag of the id of the lease that the key is attached to. */
+    public static final int TAG_LEASE = 5;
 
     private static final int FLAG_FIELDS = 1;
     private static final byte[] NO_FIELDS = new byte[0];
@@ -118,5 +125,77 @@ public record DataRecord(
         byte[] value = new byte[valueLength()];
         System.arraycopy(bytes, valueOffset, value, 0, value.length);
         return value;
+    }
+
+    /** The mod revision of an encoded record; 0 if there is none. */
+    public static long modRevisionOf(byte @Nullable [] record) {
+        return record == null ? 0 : parse(record).modRevision;
+    }
+
+    /** Whether an encoded record has tagged fields; false for a tombstone. */
+    public static boolean hasFields(byte[] record) {
+        return record.length > 0 && (record[0] & FLAG_FIELDS) != 0;
+    }
+
+    /** The shard time at which the key expires; 0 if it has no TTL. */
+    public long expiresAt() {
+        ByteString field = field(TAG_EXPIRY);
+        return field.isEmpty() ? 0 : new ByteReader(field.toByteArray()).readVarint();
+    }
+
+    /** The lease that the key is attached to; empty if there is none. */
+    public ByteString lease() {
+        return field(TAG_LEASE);
+    }
+
+    private ByteString field(int tag) {
+        if (fieldsLength == 0) {
+            return ByteString.EMPTY;
+        }
+        ByteReader in = new ByteReader(bytes, fieldsOffset, fieldsLength);
+        while (in.remaining() > 0) {
+            boolean isWanted = in.readVarint() == tag;
+            int length = in.readLength();
+            if (isWanted) {
+                return ByteString.copyFrom(bytes, in.position(), length);
+            }
+            in.skip(length);
+        }
+        return ByteString.EMPTY;
+    }
+
+    /** Encodes this record with a deadline as its only tagged field. */
+    public byte[] encodeExpiring(long shardTimeMillis) {
+        return encodeWith(
+                TAG_EXPIRY,
+                new ByteWriter(Long.BYTES).writeVarint(shardTimeMillis).toByteArray());
+    }
+
+    /** Encodes this record with a lease as its only tagged field. */
+    public byte[] encodeLeased(ByteString lease) {
+        return encodeWith(TAG_LEASE, lease.toByteArray());
+    }
+
+    private byte[] encodeWith(int tag, byte[] field) {
+        byte[] fields = new ByteWriter(2 + field.length)
+                .writeVarint(tag)
+                .writeVarint(field.length)
+                .writeBytes(field)
+                .toByteArray();
+        return encode(
+                createRevision, modRevision, version, fields, 0, fields.length, bytes, valueOffset, valueLength());
+    }
+
+    /** The record as a message, which shares its bytes. */
+    public Entry toEntry(byte[] userKey, boolean withValue) {
+        return Entry.newBuilder()
+                .setKey(UnsafeByteOperations.unsafeWrap(userKey))
+                .setValue(UnsafeByteOperations.unsafeWrap(bytes, valueOffset, withValue ? valueLength() : 0))
+                .setCreateRevision(createRevision)
+                .setModRevision(modRevision)
+                .setVersion(version)
+                .setExpiresAt(expiresAt())
+                .setLease(lease())
+                .build();
     }
 }

@@ -11,6 +11,7 @@ import io.ringkv.server.log.OperationCursor;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,31 +29,19 @@ final class IdempotencyRecords {
     /** With 65536 buckets, this bounds the table at about 200 MiB. */
     static final int BUCKET_RESULTS_MAX = 64;
 
-    private static final int FIRST_LEVEL = 2;
-
-    private final ShardApplier applier;
-    private final WriteExecutor executor;
-    private boolean storable;
+    private final EntryChanges changes;
+    private final Function<OperationCursor, OperationOutcome> executor;
 
     private record Result(byte[] key, long fingerprint, long timeMillis, StoredResult stored) {}
 
     private record Wrapped(byte[] key, OperationCursor write) {}
 
-    IdempotencyRecords(ShardApplier applier, WriteExecutor executor) {
-        this.applier = applier;
+    IdempotencyRecords(EntryChanges changes, Function<OperationCursor, OperationOutcome> executor) {
+        this.changes = changes;
         this.executor = executor;
     }
 
-    /** Whether the last outcome is the final answer of its request, to be stored in its session. */
-    boolean isStorable() {
-        return storable;
-    }
-
     OperationOutcome execute(OperationCursor operation, long session, ShardMeta meta) {
-        storable = true;
-        if (meta.level() < FIRST_LEVEL) {
-            return refusal(ErrorCode.OPERATION_UNSUPPORTED, session);
-        }
         Wrapped wrapped;
         try {
             wrapped = unwrap(operation);
@@ -61,7 +50,7 @@ final class IdempotencyRecords {
         }
         long fingerprint = fingerprint(wrapped.write);
         byte[] bucketKey = {InternalKey.IDEMPOTENCY, 0, wrapped.key[0], wrapped.key[1]};
-        byte[] before = applier.record(bucketKey);
+        byte[] before = changes.record(bucketKey);
         List<Result> results = decode(before);
         results.removeIf(result -> meta.shardTimeMillis() - result.timeMillis > Limits.IDEMPOTENCY_MILLIS);
         for (Result result : results) {
@@ -72,16 +61,15 @@ final class IdempotencyRecords {
             }
         }
         if (results.size() >= BUCKET_RESULTS_MAX) {
-            storable = false;
+
             return refusal(ErrorCode.TOO_MANY_IDEMPOTENCY_KEYS, session);
         }
-        OperationOutcome outcome = executor.execute(wrapped.write, session, meta.range());
-        storable = executor.isStorable();
-        if (storable) {
+        OperationOutcome outcome = executor.apply(wrapped.write);
+        if (outcome.isFinal()) {
             StoredResult stored =
                     new StoredResult(0, outcome.code(), outcome.revision(), outcome.number(), outcome.failedIndex());
             results.add(new Result(wrapped.key, fingerprint, meta.shardTimeMillis(), stored));
-            applier.change(bucketKey, before, encode(results));
+            changes.change(bucketKey, before, encode(results));
         }
         return outcome;
     }
@@ -93,7 +81,9 @@ final class IdempotencyRecords {
         OperationCursor write = null;
         for (int field = fields.next(); field != 0; field = fields.next()) {
             // The fields that hold a write have the number of its type.
-            LogOperationType type = field <= LogOperationType.BATCH.number() ? LogOperationType.ofNumber(field) : null;
+            LogOperationType type = field <= LogOperationType.BATCH.number() || field == IdempotentOp.TXN_FIELD_NUMBER
+                    ? LogOperationType.ofNumber(field)
+                    : null;
             if (type != null) {
                 fields.expectDelimited();
                 write = operation.inner(type, fields.offset(), fields.length());

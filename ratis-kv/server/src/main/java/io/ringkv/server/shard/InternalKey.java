@@ -1,35 +1,41 @@
 package io.ringkv.server.shard;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
+import io.ringkv.server.log.ByteWriter;
+
 /**
  * Encodes the store's internal keys: kind byte, keyspace as varint, user key. Keys of one kind and keyspace are
  * contiguous, in unsigned byte order of the user key. The token is taken from the user key alone.
- *
- * <p>Only {@link #DATA} and {@link #IDEMPOTENCY} of keyspace 0 are in use; the other kinds are reserved so that they need no new format.
  */
 public final class InternalKey {
 
     /** Kind of the present records of users' keys. */
     public static final byte DATA = 1;
 
-    /** Kind reserved for earlier records. */
+    /** Kind of change records (keyspace 0) and old versions (keyspace 1). */
     public static final byte HISTORY = 2;
 
-    /** Kind reserved for writes of transactions under way. */
+    /** Kind of the prepared parts of transactions. */
     public static final byte INTENT = 3;
 
-    /** Kind reserved for locks. */
-    public static final byte LOCK = 4;
+    /** Kind of the commit records of transactions. */
+    public static final byte COMMIT = 4;
 
     /** Kind of sessions; they live beside the store, the kind only keeps their digests apart. */
     public static final byte SESSION = 5;
 
-    /** Kind of the shard's own data; beside the store too. */
+    /** Kind of the shard's control record. The meta lives beside the store, and uses this kind in the digest. */
     public static final byte META = 6;
 
-    /** Kind reserved for indexes. */
+    /** Kind of the indexes by deadline (keyspace 0) and by lease (keyspace 1). */
     public static final byte INDEX = 7;
     /** Kind of the buckets of {@link IdempotencyRecords}. */
     public static final byte IDEMPOTENCY = 8;
+
+    /** Kind of leases. */
+    public static final byte LEASE = 9;
 
     /** Bytes before the user key of a data key in keyspace 0. */
     public static final int DATA_PREFIX_BYTES = 2;
@@ -59,5 +65,30 @@ public final class InternalKey {
     /** First key that no data key of keyspace 0 reaches. */
     public static byte[] dataEnd() {
         return new byte[] {DATA, 1};
+    }
+
+    /** Key of the record of a user key in keyspace 0. */
+    public static byte[] data(ByteString userKey) {
+        return data(userKey.toByteArray());
+    }
+
+    /** The token of a data key. */
+    public static Token tokenOf(byte[] dataKey) {
+        return KeyHash.token(dataKey, DATA_PREFIX_BYTES, dataKey.length - DATA_PREFIX_BYTES);
+    }
+
+    /** A key of any kind, in a keyspace below 128. */
+    public static byte[] of(byte kind, int keyspace, byte[]... parts) {
+        ByteWriter out =
+                new ByteWriter(DATA_PREFIX_BYTES + Long.BYTES).writeByte(kind).writeByte(keyspace);
+        for (byte[] part : parts) {
+            out.writeBytes(part);
+        }
+        return out.toByteArray();
+    }
+
+    /** A part of a key that sorts like the unsigned number. */
+    public static byte[] number(long value) {
+        return new ByteWriter(Long.BYTES).writeLong(value).toByteArray();
     }
 }

@@ -1,8 +1,6 @@
 package io.ringkv.server.shard;
 
-import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.rpc.Entry;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -167,13 +165,10 @@ final class KeyEvaluator {
         if (!conditionRefused || old == null || old.valueLength() > bytesMax) {
             return null;
         }
-        return Entry.newBuilder()
-                .setKey(UnsafeByteOperations.unsafeWrap(command.array(), command.keyOffset(), command.keyLength()))
-                .setValue(UnsafeByteOperations.unsafeWrap(old.bytes(), old.valueOffset(), old.valueLength()))
-                .setCreateRevision(old.createRevision())
-                .setModRevision(old.modRevision())
-                .setVersion(old.version())
-                .build()
+        return old.toEntry(
+                        Arrays.copyOfRange(
+                                command.array(), command.keyOffset(), command.keyOffset() + command.keyLength()),
+                        true)
                 .toByteArray();
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,4 +24,22 @@ public record OperationOutcome(
         int failedIndex,
         byte @Nullable [] current,
         long session,
-        boolean duplicate) {}
+        boolean duplicate) {
+    /** An outcome that has only a code. */
+    public static OperationOutcome of(ErrorCode code) {
+        return new OperationOutcome(code, 0, 0, 0, null, 0, false);
+    }
+
+    public static OperationOutcome ok(long revision, long number) {
+        return new OperationOutcome(ErrorCode.OK, revision, number, 0, null, 0, false);
+    }
+
+    OperationOutcome inSession(long id) {
+        return id == session ? this : new OperationOutcome(code, revision, number, failedIndex, current, id, duplicate);
+    }
+
+    /** Whether it is the final answer of its request. Otherwise nothing has changed, and the request may be sent again. */
+    boolean isFinal() {
+        return code != ErrorCode.NOT_RESPONSIBLE && code != ErrorCode.LOCKED && code.family() != ErrorFamily.OVERLOADED;
+    }
+}

@@ -1,13 +1,29 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
+import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.FinishOp;
+import io.ringkv.rpc.GrantOp;
+import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ExpireKeysOp;
+import io.ringkv.server.proto.ForgetOp;
+import io.ringkv.server.proto.TrimOp;
+import io.ringkv.server.shard.expiry.ExpiryOperations;
+import io.ringkv.server.shard.history.HoldOperations;
+import io.ringkv.server.shard.txn.TransactionOperations;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>the sequence is below the floor: ABANDONED;
  *   <li>a result is stored: it is the outcome;
  *   <li>the sequence is 1024 or more above the floor: SEQUENCE_OUT_OF_WINDOW;
- *   <li>a token lies outside the shard's range: NOT_RESPONSIBLE, not stored;
+ *   <li>a token lies outside the shard's range, or a key is locked: NOT_RESPONSIBLE or LOCKED, not stored;
  *   <li>conditions decide, records change, the result is stored, refusals too.
  * </ol>
  *
@@ -35,24 +51,27 @@ import org.jspecify.annotations.Nullable;
 public final class ShardApplier {
 
     private final ShardState state;
-    private final RecordSource records;
+    private final EntryChanges changes;
     private final WriteExecutor executor;
     private final IdempotencyRecords idempotency;
     private final ControlOperations control;
 
-    private ChangeSet changes = ChangeSet.EMPTY;
-    private long revision;
+    private final TransactionOperations transactions;
+    private final ExpiryOperations expiry;
+    private final HoldOperations holds;
 
     /**
      * @param state changed by every entry
      * @param records the records as of the entries before
-     * @param intents tells which keys transactions hold
      */
-    public ShardApplier(ShardState state, RecordSource records, IntentLookup intents) {
+    public ShardApplier(ShardState state, RecordSource records) {
         this.state = state;
-        this.records = records;
-        this.executor = new WriteExecutor(this, intents);
-        this.idempotency = new IdempotencyRecords(this, executor);
+        this.changes = new EntryChanges(state, records);
+        this.executor = new WriteExecutor(changes);
+        this.idempotency = new IdempotencyRecords(changes, write -> execute(write, 0, changes.meta()));
+        this.transactions = new TransactionOperations(changes);
+        this.expiry = new ExpiryOperations(changes);
+        this.holds = new HoldOperations(changes);
         this.control = new ControlOperations(state);
     }
 
@@ -71,7 +90,6 @@ public final class ShardApplier {
      * @throws MalformedBytesException if a stored record is damaged
      */
     public Applied apply(LogEntry entry) throws EntryFormatException {
-        changes = new ChangeSet();
         List<OperationOutcome> outcomes = new ArrayList<>(entry.count());
         OperationCursor operation = entry.operations();
         beginEntry(entry.header());
@@ -79,29 +97,15 @@ public final class ShardApplier {
         while (operation.next()) {
             outcomes.add(applyOperation(operation, entry.header()));
         }
-        endEntry();
-        ChangeSet finished = changes;
-        changes = ChangeSet.EMPTY;
-        return new Applied(outcomes, finished);
+        return new Applied(outcomes, changes.end());
     }
 
     private void beginEntry(EntryHeader header) {
         ShardMeta meta = state.meta();
-        if (meta == null) {
-            revision = 0;
-        } else {
-            revision = meta.revision();
-            if (addressed(meta, header)) {
-                state.setMeta(meta.withShardTime(header.shardTimeMillis()));
-            }
+        if (meta != null && addressed(meta, header)) {
+            state.setMeta(meta.withShardTime(header.shardTimeMillis()));
         }
-    }
-
-    private void endEntry() {
-        ShardMeta meta = state.meta();
-        if (meta != null && meta.revision() != revision) {
-            state.setMeta(meta.withRevision(revision));
-        }
+        changes.begin();
     }
 
     private static boolean addressed(ShardMeta meta, EntryHeader header) {
@@ -123,7 +127,10 @@ public final class ShardApplier {
             return refusal(ErrorCode.STALE_INCARNATION);
         }
         return switch (operation.type()) {
-            case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT -> write(operation, meta);
+            case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT, TXN, GRANT, REVOKE ->
+                write(operation, meta);
+            case PREPARE, COMMIT, ABORT, DECIDE, FORGET, RENEW, EXPIRE_KEYS, RETAIN, TRIM, HOLD, CUT, RELEASE ->
+                execute(operation, 0, meta);
             case OPEN -> open(operation, meta);
             case CLOSE -> close(operation);
             case RESOLVE -> resolve(operation, meta);
@@ -137,8 +144,11 @@ public final class ShardApplier {
 
     private OperationOutcome restoreMark(OperationCursor operation) {
         OperationOutcome outcome = control.restoreMark(operation);
-        ShardMeta meta = state.meta();
-        revision = meta == null ? revision : Math.max(revision, meta.revision());
+        if (outcome.code() == ErrorCode.OK) {
+            changes.skipTo(changes.meta().revision());
+            expiry.endAll();
+            holds.end();
+        }
         return outcome;
     }
 
@@ -154,14 +164,50 @@ public final class ShardApplier {
         if (known != null) {
             return known;
         }
-        boolean hasKey = operation.type() == LogOperationType.IDEMPOTENT;
-        OperationOutcome outcome = hasKey
-                ? idempotency.execute(operation, session.id(), meta)
-                : executor.execute(operation, session.id(), meta.range());
-        if (hasKey ? idempotency.isStorable() : executor.isStorable()) {
+        OperationOutcome outcome = changes.history().isEntryFull()
+                ? refusal(ErrorCode.OVERLOADED)
+                : execute(operation, session.id(), meta);
+        if (outcome.isFinal()) {
             state.sessions().store(session, resultOf(operation.sequence(), outcome));
         }
-        return outcome;
+        return outcome.inSession(session.id());
+    }
+
+    /** Executes a write that is new to its session, or an operation without a session that is safe to repeat. */
+    private OperationOutcome execute(OperationCursor operation, long session, ShardMeta meta) {
+        LogOperationType type = operation.type();
+        if (meta.level() < type.firstLevel()) {
+            return refusal(ErrorCode.OPERATION_UNSUPPORTED);
+        }
+        if (type.firstLevel() == FeatureLevel.LOWEST) {
+            return executor.execute(operation, session, meta.range());
+        }
+        if (type == LogOperationType.IDEMPOTENT) {
+            return idempotency.execute(operation, session, meta);
+        }
+        try {
+            return switch (type) {
+                case TXN ->
+                    transactions.decide(Protobuf.body(TxnOp.parser(), operation), session, operation.sequence());
+                case PREPARE -> transactions.prepare(Protobuf.body(PrepareOp.parser(), operation));
+                case COMMIT, ABORT ->
+                    transactions.finish(Protobuf.body(FinishOp.parser(), operation), type == LogOperationType.COMMIT);
+                case DECIDE -> transactions.resolve(Protobuf.body(DecideOp.parser(), operation));
+                case FORGET -> transactions.forget(Protobuf.body(ForgetOp.parser(), operation));
+                case GRANT -> expiry.grant(Protobuf.body(GrantOp.parser(), operation));
+                case RENEW, REVOKE ->
+                    expiry.change(Protobuf.body(LeaseOp.parser(), operation), type == LogOperationType.RENEW);
+                case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation));
+                case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));
+                case TRIM -> changes.history().trim(Protobuf.body(TrimOp.parser(), operation));
+                case HOLD -> holds.hold(Protobuf.body(HoldOp.parser(), operation));
+                case CUT -> holds.cut(Protobuf.body(HoldOp.parser(), operation));
+                case RELEASE -> holds.release(Protobuf.body(HoldOp.parser(), operation));
+                default -> throw new IllegalArgumentException("operation type: " + type);
+            };
+        } catch (MalformedBytesException e) {
+            return refusal(ErrorCode.INVALID_ARGUMENT);
+        }
     }
 
     /** The outcome that the session table alone decides, or null when the request is new and may be executed. */
@@ -197,7 +243,7 @@ public final class ShardApplier {
             return refusal(ErrorCode.INVALID_ARGUMENT);
         }
         // Clients put the revision of a result into their session tokens, so it must be a real one.
-        long opened = SessionIds.isClientBound(session.id()) ? revision : session.id();
+        long opened = SessionIds.isClientBound(session.id()) ? changes.revision() : session.id();
         return new OperationOutcome(ErrorCode.OK, opened, session.id(), 0, null, session.id(), false);
     }
 
@@ -212,7 +258,7 @@ public final class ShardApplier {
         if (known != null) {
             return sessions.reopen(known, idleMillis, meta.shardTimeMillis());
         }
-        long id = SessionIds.next(sessions, meta.level(), client, ++revision);
+        long id = SessionIds.next(sessions, meta.level(), client, changes.consumeRevision());
         return sessions.open(id, client, idleMillis, meta.shardTimeMillis());
     }
 
@@ -243,41 +289,6 @@ public final class ShardApplier {
         }
         state.sessions().store(session, new StoredResult(sequence, ErrorCode.ABANDONED, 0, 0, 0));
         return outcome(ErrorCode.ABANDONED, session.id());
-    }
-
-    /** The record of a data key as of the operations before, or null. */
-    byte @Nullable [] record(byte[] key) {
-        byte[] changed = changes.get(key);
-        if (changed == null) {
-            return records.get(key);
-        }
-        return ChangeSet.isTombstone(changed) ? null : changed;
-    }
-
-    /** The revision that the next mutation gets. */
-    long nextRevision() {
-        return revision + 1;
-    }
-
-    /** Consumes {@link #nextRevision} for the changes that follow. */
-    void consumeRevision() {
-        revision++;
-    }
-
-    /**
-     * Changes a record.
-     *
-     * @param before the record as {@link #record} tells it
-     * @param after the new record or a tombstone
-     */
-    void change(byte[] key, byte @Nullable [] before, byte[] after) {
-        if (ChangeSet.isTombstone(after)) {
-            state.countRecord(key, before, null);
-            changes.remove(key);
-        } else {
-            state.countRecord(key, before, after);
-            changes.put(key, after);
-        }
     }
 
     private static OperationOutcome refusal(ErrorCode code) {

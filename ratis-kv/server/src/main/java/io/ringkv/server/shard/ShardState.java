@@ -1,5 +1,8 @@
 package io.ringkv.server.shard;
 
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.txn.TransactionTable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +16,10 @@ public final class ShardState {
     private DigestSum recordDigest = new DigestSum();
     private @Nullable ShardMeta meta;
     private long keys;
-    private long idempotencyBuckets;
+    private final TransactionTable transactions = new TransactionTable();
+    private ControlRecord control = ControlRecord.getDefaultInstance();
+    private InternalCounts internal = InternalCounts.NONE;
+    private long lastDeleteRevision;
     private long dataBytes;
 
     /** Identity, range, epochs and counters; null before CREATE_SHARD. */
@@ -30,14 +36,51 @@ public final class ShardState {
         return keys;
     }
 
-    /** How many of the records hold results of {@link IdempotencyRecords}, and no user's key. */
-    public long idempotencyBuckets() {
-        return idempotencyBuckets;
+    /**
+     * Counts the records that are not users' keys.
+     *
+     * @param records their number
+     * @param historyBytes the size of the history
+     * @param indexEntries the entries of both expiry indexes
+     * @param leases the number of leases
+     */
+    public record InternalCounts(long records, long historyBytes, long indexEntries, long leases) {
+        public static final InternalCounts NONE = new InternalCounts(0, 0, 0, 0);
+
+        /** Adds a record, or with a sign of -1 subtracts it. */
+        InternalCounts plus(int sign, byte[] key, byte[] record) {
+            return new InternalCounts(
+                    records + sign,
+                    historyBytes + (key[0] == InternalKey.HISTORY ? (long) sign * (key.length + record.length) : 0),
+                    indexEntries + (key[0] == InternalKey.INDEX ? sign : 0),
+                    leases + (key[0] == InternalKey.LEASE ? sign : 0));
+        }
     }
 
-    /** Sets that number for a store that was closed cleanly. */
-    public void restoreIdempotencyBuckets(long buckets) {
-        idempotencyBuckets = buckets;
+    public InternalCounts internalCounts() {
+        return internal;
+    }
+
+    /** Sets the counts for a store that was closed cleanly. */
+    public void restoreInternalCounts(InternalCounts counts) {
+        internal = counts;
+    }
+
+    public TransactionTable transactions() {
+        return transactions;
+    }
+
+    /** The control record; it has no fields if the store has none. */
+    public ControlRecord control() {
+        return control;
+    }
+
+    public ShardSummary summary() {
+        return new ShardSummary(control, internal, lastDeleteRevision, transactions);
+    }
+
+    void noteDelete(long revision) {
+        lastDeleteRevision = revision;
     }
 
     /** Bytes of internal keys and records. */
@@ -83,6 +126,8 @@ public final class ShardState {
 
     /** Sets the meta as loaded or changed. */
     public void setMeta(ShardMeta newMeta) {
+        // What was deleted before the state was loaded is not known.
+        lastDeleteRevision = meta == null ? newMeta.revision() : lastDeleteRevision;
         meta = newMeta;
     }
 
@@ -93,8 +138,15 @@ public final class ShardState {
      * @param record the new record, or null when the key is now gone
      */
     public void countRecord(byte[] key, byte @Nullable [] old, byte @Nullable [] record) {
-        if (key[0] == InternalKey.IDEMPOTENCY) {
-            idempotencyBuckets += (record == null ? 0 : 1) - (old == null ? 0 : 1);
+        if (key[0] != InternalKey.DATA) {
+            if (old != null) {
+                internal = internal.plus(-1, key, old);
+                cache(key, old, false);
+            }
+            if (record != null) {
+                internal = internal.plus(1, key, record);
+                cache(key, record, true);
+            }
         }
         if (old != null) {
             recordDigest.remove(key, old);
@@ -105,6 +157,15 @@ public final class ShardState {
             recordDigest.add(key, record);
             keys++;
             dataBytes += key.length + record.length;
+        }
+    }
+
+    /** Follows the records that are also kept on the heap: those of the kinds from INTENT to META. */
+    public void cache(byte[] key, byte[] record, boolean added) {
+        if (key[0] == InternalKey.META) {
+            control = added ? Protobuf.stored(ControlRecord.parser(), record) : ControlRecord.getDefaultInstance();
+        } else if (key[0] == InternalKey.INTENT || key[0] == InternalKey.COMMIT) {
+            transactions.index(key, record, added);
         }
     }
 }

@@ -24,33 +24,25 @@ final class WriteExecutor {
      */
     static final long PRESENT_BYTES_MAX = 4 << 20;
 
-    private final ShardApplier applier;
-    private final IntentLookup intents;
+    private final EntryChanges changes;
     private final KeyCommand command = new KeyCommand();
     private final KeyEvaluator evaluator = new KeyEvaluator();
     private final BatchItems items = new BatchItems();
-    private boolean storable;
+
     private long presentBytesLeft;
 
     /** Internal key of the current command. */
     private byte[] key = new byte[0];
 
-    WriteExecutor(ShardApplier applier, IntentLookup intents) {
-        this.applier = applier;
-        this.intents = intents;
+    WriteExecutor(EntryChanges changes) {
+        this.changes = changes;
     }
 
     void beginEntry() {
         presentBytesLeft = PRESENT_BYTES_MAX;
     }
 
-    /** Whether the last outcome is the final answer of its request, to be stored. */
-    boolean isStorable() {
-        return storable;
-    }
-
     OperationOutcome execute(OperationCursor operation, long session, TokenRange range) {
-        storable = true;
         return operation.type() == LogOperationType.BATCH
                 ? executeBatch(operation, session, range)
                 : executeSingle(operation, session, range);
@@ -62,8 +54,8 @@ final class WriteExecutor {
         if (refusal != ErrorCode.OK) {
             return new OperationOutcome(refusal, 0, 0, 0, null, session, false);
         }
-        byte[] before = applier.record(key);
-        evaluator.evaluate(command, before, applier.nextRevision());
+        byte[] before = changes.record(key);
+        evaluator.evaluate(command, before, changes.revision() + 1);
         if (evaluator.code() != ErrorCode.OK) {
             byte[] current = evaluator.current(command, presentBytesLeft);
             presentBytesLeft -= current == null ? 0 : current.length;
@@ -72,9 +64,8 @@ final class WriteExecutor {
         long revision = 0;
         byte[] after = evaluator.after();
         if (after != null) {
-            revision = applier.nextRevision();
-            applier.consumeRevision();
-            applier.change(key, before, after);
+            revision = changes.consumeRevision();
+            changes.changeKey(key, before, after, false);
         }
         return new OperationOutcome(ErrorCode.OK, revision, evaluator.number(), 0, null, session, false);
     }
@@ -91,10 +82,9 @@ final class WriteExecutor {
         while (items.next()) {
             readCommand(items.type(), operation.array(), items.offset(), items.length());
             byte[] earlier = staged.get(key);
-            evaluator.evaluate(command, earlier == null ? applier.record(key) : live(earlier), applier.nextRevision());
+            evaluator.evaluate(command, earlier == null ? changes.record(key) : live(earlier), changes.revision() + 1);
             if (evaluator.code() != ErrorCode.OK) {
-                byte[] before = applier.record(key);
-                long committed = before == null ? 0 : DataRecord.parse(before).modRevision();
+                long committed = DataRecord.modRevisionOf(changes.record(key));
                 return new OperationOutcome(evaluator.code(), committed, 0, items.index(), null, session, false);
             }
             byte[] after = evaluator.after();
@@ -105,11 +95,10 @@ final class WriteExecutor {
         }
         long revision = 0;
         if (changed > 0) {
-            revision = applier.nextRevision();
-            applier.consumeRevision();
+            revision = changes.consumeRevision();
         }
         for (Map.Entry<byte[], byte[]> change : staged.entrySet()) {
-            applier.change(change.getKey(), applier.record(change.getKey()), change.getValue());
+            changes.changeKey(change.getKey(), changes.record(change.getKey()), change.getValue(), false);
         }
         return new OperationOutcome(ErrorCode.OK, revision, changed, 0, null, session, false);
     }
@@ -144,11 +133,9 @@ final class WriteExecutor {
             return ErrorCode.INVALID_ARGUMENT;
         }
         if (!range.contains(KeyHash.token(command.array(), command.keyOffset(), command.keyLength()))) {
-            storable = false;
             return ErrorCode.NOT_RESPONSIBLE;
         }
-        if (intents.isLocked(key)) {
-            storable = false;
+        if (changes.isLocked(key)) {
             return ErrorCode.LOCKED;
         }
         return ErrorCode.OK;

@@ -83,8 +83,12 @@ public record CleanMarker(
         }
         writeDigest(out, digest());
         writeRun(out, configuration);
-        if (state.idempotencyBuckets() > 0) {
-            out.writeVarint(state.idempotencyBuckets());
+        ShardState.InternalCounts internal = state.internalCounts();
+        if (internal.records() > 0) {
+            out.writeVarint(internal.records())
+                    .writeVarint(internal.historyBytes())
+                    .writeVarint(internal.indexEntries())
+                    .writeVarint(internal.leases());
         }
         CRC32C crc = new CRC32C();
         crc.update(out.array(), 0, out.size());
@@ -151,7 +155,12 @@ public record CleanMarker(
         }
         byte[] configuration = in.readBytes(in.readLength());
         if (in.remaining() != 0 && Objects.requireNonNull(state.meta()).level() > FeatureLevel.LOWEST) {
-            state.restoreIdempotencyBuckets(in.readVarint());
+            long records = in.readVarint();
+            state.restoreInternalCounts(
+                    in.remaining() == 0
+                            ? new ShardState.InternalCounts(records, 0, 0, 0)
+                            : new ShardState.InternalCounts(
+                                    records, in.readVarint(), in.readVarint(), in.readVarint()));
         }
         if (in.remaining() != 0) {
             throw new MalformedBytesException(in.remaining() + " extra bytes follow the marker");

@@ -10,6 +10,7 @@ import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.OperationCursor;
@@ -17,6 +18,8 @@ import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.shard.ShardSummary;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -24,6 +27,7 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -318,5 +322,15 @@ public final class FakeShard implements ShardReader {
     public synchronized long appliedIndex() {
         checkOpen();
         return appliedIndex;
+    }
+
+    @Override
+    public ShardSummary summary() {
+        return new ShardState().summary();
+    }
+
+    @Override
+    public <T> T query(Function<ShardView, T> query) {
+        throw new UnsupportedOperationException("this fake has no internal records");
     }
 }

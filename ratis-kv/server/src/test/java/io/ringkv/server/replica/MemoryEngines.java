@@ -17,6 +17,7 @@ import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.log.EntryFormatException;
@@ -29,6 +30,8 @@ import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.shard.ShardSummary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -40,6 +43,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -306,6 +310,16 @@ final class MemoryEngines implements ShardEngines {
         @Override
         public @Nullable ClientId sessionOwner(long session) {
             return null;
+        }
+
+        @Override
+        public ShardSummary summary() {
+            return new ShardState().summary();
+        }
+
+        @Override
+        public <T> T query(Function<ShardView, T> query) {
+            throw new UnsupportedOperationException("this fake has no internal records");
         }
 
         @Override

@@ -112,8 +112,7 @@ class BatchTest {
     @Test
     void keyOutsideTheRangeIsSeenBeforeAnyConditionAndNotStored() {
         Token token = KeyHash.token(ShardFixture.utf8("in"));
-        ShardFixture narrow =
-                ShardFixture.created(new TokenRange(new Token(token.bits() - 1), token), IntentLookup.NONE);
+        ShardFixture narrow = ShardFixture.created(new TokenRange(new Token(token.bits() - 1), token));
         long id = narrow.openSession(1, 1000);
 
         OperationOutcome outcome = narrow.in(

@@ -187,7 +187,7 @@ class ControlOperationsTest {
 
     private static void assertHalts(LogOperationType type, byte[] body) throws EntryFormatException {
         ShardState state = new ShardState();
-        ShardApplier applier = new ShardApplier(state, key -> null, IntentLookup.NONE);
+        ShardApplier applier = new ShardApplier(state, key -> null);
         EntryEncoder encoder = new EntryEncoder();
         if (type != LogOperationType.CREATE_SHARD) {
             encoder.add(

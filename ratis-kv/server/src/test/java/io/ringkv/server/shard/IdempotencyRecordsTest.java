@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.server.log.LogOperationType;
@@ -49,7 +50,8 @@ class IdempotencyRecordsTest {
         }
         assertThat(shard.value("n")).isEqualTo(Integer.toString(first.size()));
         assertThat(shard.state().digest()).isEqualTo(shard.recomputedDigest());
-        assertThat(shard.state().keys() - shard.state().idempotencyBuckets()).isEqualTo(1);
+        assertThat(shard.state().keys() - shard.state().internalCounts().records())
+                .isEqualTo(1);
     }
 
     @Test
@@ -91,10 +93,10 @@ class IdempotencyRecordsTest {
 
     @Test
     void aWriteThatMayBeSentAgainLeavesNoResult() {
-        ShardFixture locked = atLevel2(ShardFixture.created(TokenRange.fullCircle(), key -> true));
+        ShardFixture elsewhere = atLevel2(ShardFixture.created(new TokenRange(new Token(0), new Token(1))));
 
-        assertThat(send(locked, 1, add(1)).code()).isEqualTo(ErrorCode.LOCKED);
-        assertThat(locked.records()).isEmpty();
+        assertThat(send(elsewhere, 1, add(1)).code()).isEqualTo(ErrorCode.NOT_RESPONSIBLE);
+        assertThat(elsewhere.records()).isEmpty();
     }
 
     @Test

@@ -208,8 +208,7 @@ class SessionRulesTest {
     @Test
     void outsideTheRangeIsNotStored() {
         Token token = KeyHash.token(ShardFixture.utf8("inside"));
-        ShardFixture narrow =
-                ShardFixture.created(new TokenRange(new Token(token.bits() - 1), token), IntentLookup.NONE);
+        ShardFixture narrow = ShardFixture.created(new TokenRange(new Token(token.bits() - 1), token));
         long session = narrow.openSession(1, 1000);
 
         OperationOutcome outcome = narrow.in(session, 1, put("outside", "1")).applyOne();
@@ -222,8 +221,7 @@ class SessionRulesTest {
     @Test
     void deduplicationPrecedesTheRange() {
         Token token = KeyHash.token(ShardFixture.utf8("inside"));
-        ShardFixture narrow =
-                ShardFixture.created(new TokenRange(new Token(token.bits() - 1), token), IntentLookup.NONE);
+        ShardFixture narrow = ShardFixture.created(new TokenRange(new Token(token.bits() - 1), token));
         long session = narrow.openSession(1, 1000);
         narrow.in(session, 1, put("inside", "1")).apply();
 
@@ -231,19 +229,6 @@ class SessionRulesTest {
 
         assertThat(copy.code()).isEqualTo(ErrorCode.OK);
         assertThat(copy.duplicate()).isTrue();
-    }
-
-    @Test
-    void lockedIsNotStored() {
-        boolean[] locked = {true};
-        ShardFixture transactional = ShardFixture.created(TokenRange.fullCircle(), key -> locked[0]);
-        long session = transactional.openSession(1, 1000);
-
-        assertThat(transactional.in(session, 1, put("a", "1")).applyOne().code())
-                .isEqualTo(ErrorCode.LOCKED);
-        locked[0] = false;
-        assertThat(transactional.in(session, 1, put("a", "1")).applyOne().code())
-                .isEqualTo(ErrorCode.OK);
     }
 
     @Test

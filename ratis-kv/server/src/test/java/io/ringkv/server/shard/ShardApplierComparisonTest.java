@@ -52,7 +52,7 @@ class ShardApplierComparisonTest {
             TokenRange range = random.nextInt(3) == 0
                     ? TokenRange.fullCircle()
                     : new TokenRange(new Token(Long.MIN_VALUE), new Token(0));
-            shard = ShardFixture.created(range, IntentLookup.NONE);
+            shard = ShardFixture.created(range);
             naive = new NaiveShard(range);
         }
 

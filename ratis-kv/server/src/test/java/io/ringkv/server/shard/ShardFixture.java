@@ -47,20 +47,16 @@ public final class ShardFixture {
 
     /** A shard before its first entry. */
     public ShardFixture() {
-        this(IntentLookup.NONE);
-    }
-
-    ShardFixture(IntentLookup intents) {
-        applier = new ShardApplier(state, records::get, intents);
+        applier = new ShardApplier(state, records::get);
     }
 
     /** A shard that has begun and is responsible for the whole ring. */
     public static ShardFixture created() {
-        return created(TokenRange.fullCircle(), IntentLookup.NONE);
+        return created(TokenRange.fullCircle());
     }
 
-    static ShardFixture created(TokenRange range, IntentLookup intents) {
-        ShardFixture fixture = new ShardFixture(intents);
+    static ShardFixture created(TokenRange range) {
+        ShardFixture fixture = new ShardFixture();
         fixture.control(LogOperationType.CREATE_SHARD, createBody(range)).apply();
         return fixture;
     }

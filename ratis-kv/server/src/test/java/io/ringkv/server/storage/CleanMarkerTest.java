@@ -56,7 +56,7 @@ class CleanMarkerTest {
         byte[] bytes =
                 new CleanMarker("boot", new Position(3, 99), "store-7", 0, 0, shard.state(), new byte[0]).encode();
 
-        assertThat(CleanMarker.decode(bytes).state().idempotencyBuckets()).isEqualTo(1);
+        assertThat(CleanMarker.decode(bytes).state().internalCounts().records()).isEqualTo(1);
     }
 
     @Test

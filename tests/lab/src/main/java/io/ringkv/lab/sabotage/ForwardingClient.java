@@ -115,6 +115,11 @@ class ForwardingClient implements RingKvClient {
     }
 
     @Override
+    public RingKvClient unwrap() {
+        return real.unwrap();
+    }
+
+    @Override
     public void close() {
         real.close();
     }

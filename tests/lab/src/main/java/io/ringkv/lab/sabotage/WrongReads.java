@@ -9,14 +9,17 @@ import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -140,6 +143,16 @@ final class WrongReads {
         @Override
         public @Nullable ClientId sessionOwner(long session) {
             return real.sessionOwner(session);
+        }
+
+        @Override
+        public ShardSummary summary() {
+            return real.summary();
+        }
+
+        @Override
+        public <T> T query(Function<ShardView, T> query) {
+            return real.query(query);
         }
 
         @Override

@@ -243,6 +243,12 @@ final class RecordingClient implements RingKvClient {
         return client.joinSession(token);
     }
 
+    /** Transactions, watches, leases and locks are not recorded. */
+    @Override
+    public RingKvClient unwrap() {
+        return client.unwrap();
+    }
+
     @Override
     public void close() {
         client.close();

@@ -1,10 +1,12 @@
 package io.ringkv.server.frontend.codec;
 
+import com.google.protobuf.MessageLite;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.rpc.Failure;
 import io.ringkv.rpc.ShardRecord;
 import io.ringkv.server.frontend.Refusal;
+import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.replica.ReplicaFault;
 import io.ringkv.server.shard.OperationOutcome;
 import java.nio.charset.StandardCharsets;
@@ -118,6 +120,28 @@ public final class EncodedReply {
                     .toByteArray();
         }
         return answer;
+    }
+
+    /** The answer to a read of history or leases. */
+    public static EncodedReply of(QueryResult result) {
+        EncodedReply answer = new EncodedReply(result.code());
+        MessageLite body = result.body();
+        answer.revision = result.revision();
+        answer.encodedBody = body == null ? NOTHING : body.toByteArray();
+        answer.message = body == null
+                ? Refusal.text(result.code(), result.sentence()).getBytes(StandardCharsets.UTF_8)
+                : NOTHING;
+        return answer;
+    }
+
+    /** Sets the second number of a read's result. */
+    public EncodedReply withNumber(long value) {
+        number = value;
+        return this;
+    }
+
+    public long revision() {
+        return revision;
     }
 
     /** Says how old the state may be that was read. */

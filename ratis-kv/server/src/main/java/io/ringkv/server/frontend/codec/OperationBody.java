@@ -7,10 +7,13 @@ import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.IdempotentOp;
+import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.ScanAtOp;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates an operation's body against the limits, and extracts what the frontend needs: its keys and, for a read, its
@@ -36,6 +39,7 @@ public final class OperationBody {
     private boolean valuesWanted = true;
     private boolean grows;
     private ScanFields scan = ScanFields.NONE;
+    private @Nullable MessageBody parsed;
 
     private OperationBody(byte[] frame) {
         this.frame = frame;
@@ -50,6 +54,9 @@ public final class OperationBody {
     public static OperationBody read(OperationType type, RequestHeader header) {
         LimitChecks.checkOperationBytes(header.bodyLength);
         OperationBody body = new OperationBody(header.frame);
+        if (body.readMessage(type, header.bodyOffset, header.bodyLength)) {
+            return body;
+        }
         FieldReader in = new FieldReader(nameOf(type), header.frame, header.bodyOffset, header.bodyLength);
         switch (type) {
             case OPERATION_TYPE_BATCH -> body.readBatch(in);
@@ -63,6 +70,26 @@ public final class OperationBody {
             default -> body.readSingle(type, in);
         }
         return body;
+    }
+
+    private boolean readMessage(OperationType type, int offset, int length) {
+        MessageBody message = MessageBody.read(type, frame, offset, length);
+        if (message == null) {
+            return false;
+        }
+        parsed = message;
+        keyCount = message.tokens().size();
+        grows = message.grows();
+        if (message.message() instanceof ScanAtOp scanAt) {
+            byte[] bounds = scanAt.getScan().toByteArray();
+            scan = ScanFields.read(new FieldReader(nameOf(type), bounds, 0, bounds.length), bounds);
+        }
+        return true;
+    }
+
+    /** The body of an operation that is not read in place. It has tokens here, but no keys. Null for other operations. */
+    public @Nullable MessageBody parsed() {
+        return parsed;
     }
 
     public static String nameOf(OperationType type) {
@@ -108,7 +135,7 @@ public final class OperationBody {
     }
 
     public Token token(int index) {
-        return KeyHash.token(frame, keys[2 * index], keys[2 * index + 1]);
+        return parsed != null ? parsed.tokens().get(index) : KeyHash.token(frame, keys[2 * index], keys[2 * index + 1]);
     }
 
     /** Whether a read wants the values. */
@@ -266,6 +293,10 @@ public final class OperationBody {
                 } else {
                     readSingle(type, write);
                 }
+            } else if (in.field() == IdempotentOp.TXN_FIELD_NUMBER) {
+                seen = in.once(seen, SEEN_CHANGE);
+                in.slice();
+                readMessage(OperationType.OPERATION_TYPE_TXN, in.sliceOffset(), in.sliceLength());
             } else {
                 throw in.unknown();
             }
@@ -292,6 +323,10 @@ public final class OperationBody {
 
     private void readMultiGet(FieldReader in) {
         while (in.next()) {
+            if (in.field() == MultiGetOp.METADATA_ONLY_FIELD_NUMBER) {
+                valuesWanted = in.varint() == 0;
+                continue;
+            }
             if (in.field() != KEY) {
                 throw in.unknown();
             }

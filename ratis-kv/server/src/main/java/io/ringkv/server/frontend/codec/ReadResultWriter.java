@@ -22,6 +22,8 @@ public record ReadResultWriter(List<StoredRecord> records, boolean withValues, b
     private static final int CREATE_REVISION = 3;
     private static final int MOD_REVISION = 4;
     private static final int VERSION = 5;
+    private static final int EXPIRES_AT = 6;
+    private static final int LEASE = 7;
 
     /** Encoded size in bytes. */
     int size() {
@@ -45,6 +47,8 @@ public record ReadResultWriter(List<StoredRecord> records, boolean withValues, b
             out.writeVarint(CREATE_REVISION, each.createRevision());
             out.writeVarint(MOD_REVISION, each.modRevision());
             out.writeVarint(VERSION, each.version());
+            out.writeVarint(EXPIRES_AT, each.expiresAt());
+            out.writeBytes(LEASE, each.lease().toByteArray());
         }
         if (next != null) {
             out.writeBool(MORE, true);
@@ -57,6 +61,8 @@ public record ReadResultWriter(List<StoredRecord> records, boolean withValues, b
                 + (withValues ? WireBuffer.sizeOfBytes(VALUE, each.value().length) : 0)
                 + WireBuffer.sizeOfVarint(CREATE_REVISION, each.createRevision())
                 + WireBuffer.sizeOfVarint(MOD_REVISION, each.modRevision())
-                + WireBuffer.sizeOfVarint(VERSION, each.version());
+                + WireBuffer.sizeOfVarint(VERSION, each.version())
+                + WireBuffer.sizeOfVarint(EXPIRES_AT, each.expiresAt())
+                + WireBuffer.sizeOfBytes(LEASE, each.lease().size());
     }
 }

@@ -2,9 +2,9 @@ package io.ringkv.server.frontend.read;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.Consistency;
-import io.ringkv.rpc.OperationType;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.engine.KeyLockedException;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.FrontendContext;
@@ -57,6 +57,7 @@ public final class ReadExecutor {
     private final ReadQueue lightReads;
     private final ReadQueue heavyReads;
     private final Freshness freshness;
+    private final ParkedReads parked;
     private final Object largeResults = new Object();
 
     /** @param loop runs a task after the current task of the caller's event loop */
@@ -74,6 +75,7 @@ public final class ReadExecutor {
         this.lightReads = new ReadQueue(threads, threads.forGets(), Integer.MAX_VALUE, loop, context.clock());
         this.heavyReads = new ReadQueue(threads, threads.forScans(), HEAVY_QUEUED_MAX, loop, context.clock());
         this.freshness = freshness;
+        this.parked = new ParkedReads(context.clock());
     }
 
     /** Takes over a read that was checked: it will be answered. */
@@ -95,6 +97,7 @@ public final class ReadExecutor {
     public void sweep() {
         lightReads.sweep();
         heavyReads.sweep();
+        parked.sweep();
     }
 
     /** Answers a read from the heap or queues it, now or as soon as its client has room for the result. */
@@ -109,7 +112,7 @@ public final class ReadExecutor {
         EncodedReply answer = execute(read, true);
         if (answer == null) {
             lightReads.offer(read);
-        } else {
+        } else if (!park(read, answer)) {
             read.exchange().answer(answer, context.clock().nanos());
             read.replies().flush();
         }
@@ -121,6 +124,9 @@ public final class ReadExecutor {
             return;
         }
         EncodedReply answer = Objects.requireNonNull(execute(read, false));
+        if (park(read, answer)) {
+            return;
+        }
         if (answer.bodySize() < LARGE_RESULT_BYTES) {
             read.exchange().answer(answer, context.clock().nanos());
             return;
@@ -131,6 +137,22 @@ public final class ReadExecutor {
                 read.exchange().answer(answer, context.clock().nanos());
             }
         }
+    }
+
+    /** Takes over a read that should wait for a later entry instead of getting this answer. */
+    private boolean park(ReadRequest read, EncodedReply answer) {
+        if (!parked.isWorthWaiting(read, answer)) {
+            return false;
+        }
+        if (!parked.park(read, answer)) {
+            refuse(
+                    read,
+                    Refusal.busy(
+                            ErrorCode.TOO_MANY_WATCHES,
+                            ErrorCode.TOO_MANY_WATCHES.meaning(),
+                            context.settings().retryAfterMillis()));
+        }
+        return true;
     }
 
     /** Rejects a read that its queue will not execute. */
@@ -219,10 +241,15 @@ public final class ReadExecutor {
             boolean stale = exchange.request().consistency == Consistency.CONSISTENCY_STALE_VALUE;
             // Get the bound before reading: the read then sees this state or a later one.
             OptionalLong freshAt = stale ? freshAtNanos(read.replica(), reader) : OptionalLong.empty();
-            EncodedReply answer = StoreRead.answer(exchange.type(), read.body(), reader, context.records(), heapOnly);
+            EncodedReply answer =
+                    StoreRead.answer(read, stale ? reader.ignoringLocks() : reader, stale, context.records(), heapOnly);
             return answer == null || freshAt.isEmpty()
                     ? answer
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));
+        } catch (KeyLockedException e) {
+            read.awaitedLock = e.lock();
+            return EncodedReply.of(
+                    Refusal.of(ErrorCode.LOCKED, "A transaction that is committing has locked a key of the read"));
         } catch (EngineClosedException e) {
             return EncodedReply.of(notServing(read.replica()));
         } catch (RuntimeException | Error e) {
@@ -238,7 +265,10 @@ public final class ReadExecutor {
 
     private OptionalLong freshAtNanos(ShardReplica replica, ShardReader reader) {
         ShardMeta meta = reader.meta();
-        return meta == null ? OptionalLong.empty() : freshness.freshAtNanos(replica, meta.revision());
+        // A locked key may have a committed value of any age that this shard has not written yet.
+        return meta == null || reader.summary().transactions().hasLocks()
+                ? OptionalLong.empty()
+                : freshness.freshAtNanos(replica, meta.revision());
     }
 
     /** Rounded up, because it is an upper bound and 0 means unknown. */
@@ -251,8 +281,6 @@ public final class ReadExecutor {
      * entry.
      */
     private static boolean isHeavy(ReadRequest read) {
-        return read.exchange().type() == OperationType.OPERATION_TYPE_SCAN
-                ? !read.body().scan().empty()
-                : read.body().keyCount() > LIGHT_KEYS;
+        return !read.body().scan().empty() || read.body().keyCount() > LIGHT_KEYS;
     }
 }

@@ -3,13 +3,16 @@ package io.ringkv.server.frontend.read;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.rpc.ChangesOp;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.Refusal;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.txn.TransactionTable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,18 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     private final ShardReader reader;
     private final OperationBody body;
     private final ReadExecutor reads;
+
+    // A read is with one thread or queue at a time, and locks order the hand-overs.
+
+    /** The lock that it last met; null if it has met none. */
+    TransactionTable.@Nullable Lock awaitedLock;
+
+    /** For a watch: there is no matching change after the operation's revision and up to this one. */
+    long watchedRevision;
+
+    /** Until when it may be parked; null if it never was. */
+    @Nullable
+    Long waitsUntilNanos;
 
     ReadRequest(Exchange exchange, ShardReplica replica, OperationBody body, ReadExecutor reads) {
         this.exchange = exchange;
@@ -47,6 +62,20 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
 
     OperationBody body() {
         return body;
+    }
+
+    /** The operation if it is a watch; otherwise null. */
+    @Nullable
+    ChangesOp watch() {
+        MessageBody parsed = body.parsed();
+        return parsed != null && parsed.message() instanceof ChangesOp changes ? changes : null;
+    }
+
+    /** Whether it must not be parked any longer. A watch leaves a replica that no longer leads. */
+    boolean hasWaitedEnough(long nowNanos) {
+        return (waitsUntilNanos != null && waitsUntilNanos - nowNanos <= 0)
+                || !exchange.sink().isOpen()
+                || (watch() != null && !replica.serving());
     }
 
     /** Serves it as a linearizable read. */

@@ -1,21 +1,35 @@
 package io.ringkv.server.frontend.read;
 
+import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.VersionsOp;
+import io.ringkv.server.engine.KeyLockedException;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.frontend.RangeCheck;
 import io.ringkv.server.frontend.RedirectHints;
 import io.ringkv.server.frontend.Refusal;
 import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.ReadResultWriter;
 import io.ringkv.server.frontend.codec.ScanFields;
+import io.ringkv.server.query.ExpiryQueries;
+import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.query.QueryResult;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,11 +47,18 @@ final class StoreRead {
     /**
      * Executes a read.
      *
+     * @param ignoresLocks whether it is a stale read
      * @param heapOnly whether the store must not be touched
      * @return null if the read is confined to the heap and needs the store
      */
     static @Nullable EncodedReply answer(
-            OperationType type, OperationBody body, ShardReader reader, RedirectHints records, boolean heapOnly) {
+            ReadRequest read, ShardReader reader, boolean ignoresLocks, RedirectHints records, boolean heapOnly) {
+        OperationType type = read.exchange().type();
+        OperationBody body = read.body();
+        MessageBody parsed = body.parsed();
+        if (parsed == null && !ignoresLocks && body.keyCount() == 1) {
+            checkLock(read);
+        }
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             ShardMeta before = reader.meta();
             if (before == null) {
@@ -47,20 +68,61 @@ final class StoreRead {
             if (outside != null) {
                 return EncodedReply.of(outside);
             }
-            Found found = heapOnly ? readHeap(type, body, reader) : read(type, body, reader);
+            if (parsed != null) {
+                Function<ShardView, QueryResult> query = queryOf(parsed.message(), read);
+                QueryResult result = heapOnly ? reader.queryHeap(query) : reader.query(query);
+                return result == null ? null : EncodedReply.of(result);
+            }
+            Found found = heapOnly ? readHeap(read, reader) : read(read, reader);
             if (found == null) {
                 return null;
             }
             ShardMeta after = reader.meta();
             if (after != null && after.rangeEpoch() == before.rangeEpoch()) {
-                return found.answer(after.revision());
+                EncodedReply answer = found.answer(after.revision());
+                return type != OperationType.OPERATION_TYPE_MULTI_GET
+                        ? answer
+                        : answer.withRevisionSeen(before.revision())
+                                .withNumber(reader.summary().lastDeleteRevision());
             }
         }
         return EncodedReply.of(Refusal.of(
                 ErrorCode.UNAVAILABLE, "The shard's token range is not known on this server yet, or is changing"));
     }
 
-    private static @Nullable Found readHeap(OperationType type, OperationBody body, ShardReader reader) {
+    /**
+     * A read of one key looks at its lock first and at its record second. It waits only for the first part that it meets: a
+     * later one was prepared after the read began, so the read may be ordered before it.
+     */
+    private static void checkLock(ReadRequest read) {
+        TransactionTable transactions = read.reader().summary().transactions();
+        TransactionTable.Lock lock = transactions.hasLocks()
+                ? transactions.lockOf(InternalKey.data(read.body().key(0)))
+                : null;
+        TransactionTable.Lock awaited = read.awaitedLock;
+        if (lock != null && (awaited == null || awaited.prepareId() == lock.prepareId())) {
+            throw new KeyLockedException(lock);
+        }
+    }
+
+    private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read) {
+        if (operation instanceof ChangesOp changes) {
+            long after = read.waitsUntilNanos == null ? changes.getAfterRevision() : read.watchedRevision;
+            return view -> HistoryQueries.changes(view, changes, after);
+        }
+        if (operation instanceof ScanAtOp scan) {
+            return view -> HistoryQueries.scanAt(view, scan, read.body().scan().range());
+        }
+        if (operation instanceof VersionsOp versions) {
+            return view -> HistoryQueries.versions(view, versions);
+        }
+        long now = read.replica().shardTimeMillis();
+        return view -> ExpiryQueries.leases(view, (LeasesOp) operation, now);
+    }
+
+    private static @Nullable Found readHeap(ReadRequest read, ShardReader reader) {
+        OperationType type = read.exchange().type();
+        OperationBody body = read.body();
         if (type == OperationType.OPERATION_TYPE_SCAN) {
             return body.scan().empty() ? scan(body.scan(), reader) : null;
         }
@@ -68,23 +130,28 @@ final class StoreRead {
         if (stored == null) {
             return null;
         }
-        return type == OperationType.OPERATION_TYPE_GET ? get(body, stored.get(0)) : multiGet(body, stored);
+        return type == OperationType.OPERATION_TYPE_GET ? get(read, stored.get(0)) : multiGet(body, stored);
     }
 
-    private static Found read(OperationType type, OperationBody body, ShardReader reader) {
+    private static Found read(ReadRequest read, ShardReader reader) {
+        OperationType type = read.exchange().type();
+        OperationBody body = read.body();
         return switch (type) {
-            case OPERATION_TYPE_GET -> get(body, reader.get(body.key(0)));
+            case OPERATION_TYPE_GET -> get(read, reader.get(body.key(0)));
             case OPERATION_TYPE_MULTI_GET -> multiGet(body, reader.multiGet(body.keys(), Limits.MAX_PAGE_BYTES));
             case OPERATION_TYPE_SCAN -> scan(body.scan(), reader);
             default -> throw new IllegalArgumentException("operation type: " + type + " (expected: a read)");
         };
     }
 
-    private static Found get(OperationBody body, @Nullable StoredRecord stored) {
+    private static Found get(ReadRequest read, @Nullable StoredRecord stored) {
         return stored == null
                 ? EncodedReply::absent
-                : revision ->
-                        EncodedReply.found(new ReadResultWriter(List.of(stored), body.valuesWanted(), null), revision);
+                : revision -> EncodedReply.found(
+                                new ReadResultWriter(
+                                        List.of(stored), read.body().valuesWanted(), null),
+                                revision)
+                        .withNumber(stored.expiresAt() == 0 ? 0 : read.replica().shardTimeMillis());
     }
 
     private static Found multiGet(OperationBody body, @Nullable List<@Nullable StoredRecord> stored) {
@@ -101,7 +168,7 @@ final class StoreRead {
                 present.add(each);
             }
         }
-        return revision -> EncodedReply.found(new ReadResultWriter(present, true, null), revision);
+        return revision -> EncodedReply.found(new ReadResultWriter(present, body.valuesWanted(), null), revision);
     }
 
     private static Found scan(ScanFields scan, ShardReader reader) {

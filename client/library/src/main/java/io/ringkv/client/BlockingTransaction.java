@@ -1,0 +1,76 @@
+package io.ringkv.client;
+
+import io.ringkv.client.wiring.CallbackThreads;
+import io.ringkv.common.error.ErrorCode;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+
+/** A blocking view of a {@link Transaction}, whose methods of the same names have the details. */
+public final class BlockingTransaction {
+    private final Transaction transaction;
+
+    BlockingTransaction(Transaction transaction) {
+        this.transaction = transaction;
+    }
+
+    /** Reads a key, as changed by this transaction's own writes. Empty if it does not exist. */
+    public Optional<Bytes> get(Bytes key) {
+        return BlockingRingKvClient.await(mayBlock().get(key), ErrorCode.UNAVAILABLE);
+    }
+
+    /** See {@link #get(Bytes)}. */
+    public Optional<Bytes> get(String key) {
+        return get(Bytes.ofText(key));
+    }
+
+    /** Reads several keys in one round trip. Those that do not exist are left out. */
+    public Map<Bytes, Bytes> getAll(Collection<Bytes> keys) {
+        return BlockingRingKvClient.await(mayBlock().getAll(keys), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Reads a key with its revisions as it is stored, without this transaction's own writes. */
+    public Optional<KeyValue> getStored(Bytes key) {
+        return BlockingRingKvClient.await(mayBlock().getStored(key), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Sets the value of a key, and removes its TTL or lease. */
+    public void put(Bytes key, Bytes value) {
+        transaction.put(key, value);
+    }
+
+    /** Sets the value of a key that expires. */
+    public void put(Bytes key, Bytes value, Expiry expiry) {
+        transaction.put(key, value, expiry);
+    }
+
+    /** See {@link #put(Bytes, Bytes)}. */
+    public void put(String key, String value) {
+        transaction.put(key, value);
+    }
+
+    /** Removes a key, if it exists. */
+    public void delete(Bytes key) {
+        transaction.delete(key);
+    }
+
+    /** See {@link #delete(Bytes)}. */
+    public void delete(String key) {
+        transaction.delete(key);
+    }
+
+    /** Commits only if the token still holds its lock; otherwise the commit fails with LOCK_LOST. */
+    public void guard(FencingToken token) {
+        transaction.guard(token);
+    }
+
+    /** Commits a transaction from {@link BlockingRingKvClient#begin}, or throws. */
+    public void commit() {
+        BlockingRingKvClient.await(mayBlock().commit(), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
+    private Transaction mayBlock() {
+        CallbackThreads.checkMayBlock();
+        return transaction;
+    }
+}

@@ -1,0 +1,177 @@
+package io.ringkv.client;
+
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.client.operation.Reservation;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.client.wiring.CallbackThreads;
+import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.TxnOp;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/** The steps from which transactions, watches and leases are composed. Their futures complete on the event loop. */
+final class Calls implements ShardCalls {
+    static final Duration DEFAULT_TIMEOUT = Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS);
+
+    private final ClientCore core;
+
+    Calls(ClientCore core) {
+        this.core = core;
+    }
+
+    ClientCore core() {
+        return core;
+    }
+
+    long nanos() {
+        return core.loop().clock().nanos();
+    }
+
+    @Override
+    public CompletableFuture<Reply> call(OperationRequest request) {
+        return call(request, (reply, shard) -> reply);
+    }
+
+    /** Sends a request and converts its reply. Never throws. */
+    <T> CompletableFuture<T> call(OperationRequest request, Replies.Reader<T> reader) {
+        Call<T> call = new Call<>(request, reader);
+        try {
+            core.submit(call);
+        } catch (RingKvException e) {
+            call.failed(e);
+        }
+        return call.future();
+    }
+
+    /** Sends an operation to the leader that owns a token, and fails unless the reply is OK. */
+    <T> CompletableFuture<T> succeed(
+            OperationType type, MessageLite body, Token token, Duration timeout, Replies.Reader<T> reader) {
+        return call(ShardCalls.request(type, body, Target.key(token), timeout), (reply, shard) -> {
+            Replies.succeed(reply);
+            return reader.read(reply, shard);
+        });
+    }
+
+    @Override
+    public CompletableFuture<Reservation> reserve(ShardId shard, Duration timeout) {
+        return withMap(timeout, map -> core.reservations().reserve(shard, this, timeout));
+    }
+
+    @Override
+    public CompletableFuture<Reply> call(Reservation reservation, TxnOp operation, Duration timeout) {
+        Target home = new Target.Shard(new ShardId(reservation.id().getHome()));
+        Call<Reply> call = new Call<>(
+                ShardCalls.request(OperationType.OPERATION_TYPE_TXN, operation, home, timeout),
+                (reply, shard) -> reply);
+        core.loop().execute(() -> {
+            reservation.bind(call, nanos());
+            try {
+                core.submit(call);
+            } catch (RingKvException e) {
+                reservation.release();
+                call.failed(e);
+            }
+        });
+        return call.future();
+    }
+
+    /** Runs a step on the event loop once the shard map covers the ring. */
+    <T> CompletableFuture<T> withMap(Duration timeout, Function<ShardMap, CompletableFuture<T>> step) {
+        CompletableFuture<ShardMap> known = new ClientFuture<>();
+        // Composed first, so that the step cannot run on the caller's thread.
+        CompletableFuture<T> result = known.thenCompose(step);
+        onLoop(known, () -> {
+            if (!offerMap(known)) {
+                core.track(known, timeout, () -> known.completeExceptionally(core.noRoute()));
+                awaitMap(known);
+            }
+        });
+        return result;
+    }
+
+    private boolean offerMap(CompletableFuture<ShardMap> known) {
+        ShardMap map = core.router().map();
+        return map != null && map.isComplete() && known.complete(map);
+    }
+
+    private void awaitMap(CompletableFuture<ShardMap> known) {
+        core.whenMapChanges(known, () -> {
+            if (!offerMap(known)) {
+                awaitMap(known);
+            }
+        });
+    }
+
+    /** Completes after a random pause of half to all of this time, or fails when the client is closed. */
+    CompletableFuture<Boolean> pause(long millis) {
+        CompletableFuture<Boolean> over = new ClientFuture<>();
+        long half = TimeUnit.MILLISECONDS.toNanos(millis) / 2;
+        onLoop(
+                over,
+                () -> core.track(
+                        over, Duration.ofNanos(half + core.random().nextLong(half + 1)), () -> over.complete(true)));
+        return over;
+    }
+
+    /** Runs a task on the event loop, or fails the future if the client is closed. */
+    void onLoop(CompletableFuture<?> future, Runnable task) {
+        try {
+            core.run(task);
+        } catch (RingKvException closed) {
+            future.completeExceptionally(closed);
+        }
+    }
+
+    static <T> CompletableFuture<T> done(T value) {
+        CompletableFuture<T> future = new ClientFuture<>();
+        future.complete(value);
+        return future;
+    }
+
+    /** Completes with all results in order, once every future has completed. */
+    static <T> CompletableFuture<List<T>> all(List<CompletableFuture<T>> futures) {
+        return done(futures)
+                .thenCompose(started -> CompletableFuture.allOf(started.toArray(CompletableFuture<?>[]::new)))
+                .thenApply(finished ->
+                        futures.stream().map(CompletableFuture::join).toList());
+    }
+
+    /** Removes the wrapper that dependent stages add. */
+    static Throwable cause(Throwable failure) {
+        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+    }
+
+    static ErrorCode codeOf(Throwable failure) {
+        return cause(failure) instanceof RingKvException known ? known.code() : ErrorCode.INTERNAL;
+    }
+
+    /** Whether a request that is safe to repeat may succeed later. */
+    static boolean isTransient(Throwable failure) {
+        ErrorCode code = codeOf(failure);
+        return switch (code.family()) {
+            case STALE, NOT_LEADER, OVERLOADED, UNAVAILABLE, OUTCOME_UNKNOWN -> code != ErrorCode.CLIENT_CLOSED;
+            case OK, INVALID_ARGUMENT, NOT_FOUND, CONDITION_FAILED, READ_ONLY, FORBIDDEN, INTERNAL -> false;
+        };
+    }
+
+    /** Waits for a cleanup, unless this is an event loop. Its failure is ignored, because a lease cleans up in the end. */
+    static void finish(CompletableFuture<?> cleanup) {
+        if (CallbackThreads.mayBlock()) {
+            cleanup.handle((result, failure) -> true).join();
+        }
+    }
+}

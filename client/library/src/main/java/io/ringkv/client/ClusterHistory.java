@@ -1,0 +1,135 @@
+package io.ringkv.client;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.HistorySettings;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.ScanResult;
+import io.ringkv.rpc.VersionsOp;
+import io.ringkv.rpc.VersionsResult;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads earlier values of keys. A shard keeps history while it is watched or backed up and for an hour afterwards, or
+ * always after {@link #configure}. Revisions of different shards do not compare. Thread-safe.
+ */
+public final class ClusterHistory {
+    private static final Duration KEEP_MAX = Duration.ofMillis(Limits.MAX_TTL_MILLIS);
+
+    private final RingKvClient client;
+    private final Calls calls;
+    private final Duration timeout;
+
+    ClusterHistory(RingKvClient client, Calls calls, Duration timeout) {
+        LimitChecks.checkRequestTimeoutMillis(timeout.toMillis());
+        this.client = client;
+        this.calls = calls;
+        this.timeout = timeout;
+    }
+
+    /** Returns a view whose requests have this timeout instead of 5 s. */
+    public ClusterHistory withTimeout(Duration changed) {
+        return new ClusterHistory(client, calls, changed);
+    }
+
+    /** Reads a key as it was at a revision of its shard. Fails with HISTORY_GONE or REVISION_NOT_REACHED. */
+    public CompletableFuture<Optional<KeyValue>> get(Bytes key, long revision) {
+        if (revision < 0) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "The revision is " + revision + "; it must be 0 or more");
+        }
+        ScanAtOp scan = ScanAtOp.newBuilder()
+                .setScan(ScanOp.newBuilder().setStart(Operations.view(key)).setEnd(Operations.view(key.successor())))
+                .setRange(ShardMapMessages.toMessage(Operations.rangeOf(key)))
+                .setRevision(revision)
+                .build();
+        // A key that has not changed since needs no history.
+        return client.get(key, ReadOptions.defaults().withTimeout(timeout))
+                .thenCompose(now -> revision <= now.freshness().revision()
+                                && now.entry()
+                                        .filter(entry -> entry.modRevision() <= revision)
+                                        .isPresent()
+                        ? Calls.done(now.entry())
+                        : calls.succeed(
+                                OperationType.OPERATION_TYPE_SCAN_AT,
+                                scan,
+                                Operations.token(key),
+                                timeout,
+                                (reply, shard) -> ScanResult.parseFrom(reply.getBody()).getEntriesList().stream()
+                                        .findFirst()
+                                        .map(Replies::keyValue)));
+    }
+
+    /** Returns up to {@code limit} of a key's retained changes, newest first. */
+    public CompletableFuture<KeyHistory> changes(Bytes key, int limit) {
+        LimitChecks.checkKeyLength(key.size());
+        if (limit < 1) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The limit is " + limit + "; it must be 1 or more");
+        }
+        return changes(key, limit, 0, new ArrayList<>());
+    }
+
+    private CompletableFuture<KeyHistory> changes(Bytes key, int limit, long before, List<WatchEvent> found) {
+        VersionsOp versions = VersionsOp.newBuilder()
+                .setKey(Operations.view(key))
+                .setBeforeRevision(before)
+                .build();
+        return calls.succeed(
+                        OperationType.OPERATION_TYPE_VERSIONS,
+                        versions,
+                        Operations.token(key),
+                        timeout,
+                        (reply, shard) -> VersionsResult.parseFrom(reply.getBody()))
+                .thenCompose(page -> {
+                    page.getChangesList().stream()
+                            .limit(limit - found.size())
+                            .map(Replies::event)
+                            .forEach(found::add);
+                    return page.getMore() && found.size() < limit
+                            ? changes(
+                                    key,
+                                    limit,
+                                    page.getChanges(page.getChangesCount() - 1)
+                                            .getEntry()
+                                            .getModRevision(),
+                                    found)
+                            : Calls.done(new KeyHistory(found, page.getFloor(), page.getRetaining()));
+                });
+    }
+
+    /**
+     * Sets how all shards keep history. If it fails, some shards may have the new settings; call it again.
+     *
+     * @param always whether to keep history even while nothing asks for it
+     * @param keep how long to keep a change, 1 s to 365 days; the default is 10 min. A shard keeps at most 64 MiB
+     */
+    public CompletableFuture<Void> configure(boolean always, Duration keep) {
+        if (keep.compareTo(Duration.ofSeconds(1)) < 0 || keep.compareTo(KEEP_MAX) > 0) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The time to keep history must be 1 s to 365 days");
+        }
+        RetainOp.Builder retain = RetainOp.newBuilder()
+                .setSettings(HistorySettings.newBuilder().setAlways(always).setKeepMillis(keep.toMillis()));
+        return calls.withMap(
+                        timeout,
+                        map -> Calls.all(map.shards().stream()
+                                .map(shard -> calls.succeed(
+                                        OperationType.OPERATION_TYPE_RETAIN,
+                                        retain.setRange(ShardMapMessages.toMessage(shard.range()))
+                                                .build(),
+                                        shard.range().endInclusive(),
+                                        timeout,
+                                        (reply, record) -> reply))
+                                .toList()))
+                .thenAccept(replies -> {});
+    }
+}

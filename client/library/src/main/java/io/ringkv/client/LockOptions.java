@@ -1,0 +1,44 @@
+package io.ringkv.client;
+
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * How to acquire a lock. Immutable; each {@code with} method returns a modified copy.
+ *
+ * @param value the value of the lock's key while it is held, such as the holder's address; default empty
+ * @param ttl how long the lock outlives a holder that has stopped renewing it; 5 s to 1 h, default 15 s
+ * @param maxWait how long to wait for another holder; zero to try once. By default there is no limit
+ */
+public record LockOptions(Bytes value, Duration ttl, Optional<Duration> maxWait) {
+    /** @throws RingKvException VALUE_TOO_LARGE or TTL_INVALID */
+    public LockOptions {
+        LimitChecks.checkValueLength(value.size());
+        LimitChecks.checkLeaseMillis(TimeUnit.MILLISECONDS.convert(ttl));
+        Objects.requireNonNull(maxWait, "maxWait");
+    }
+
+    /** Returns the default options. */
+    public static LockOptions defaults() {
+        return new LockOptions(Bytes.empty(), Leases.DEFAULT_TTL, Optional.empty());
+    }
+
+    /** Returns a copy with the given value. */
+    public LockOptions withValue(Bytes changed) {
+        return new LockOptions(changed, ttl, maxWait);
+    }
+
+    /** Returns a copy with the given TTL. */
+    public LockOptions withTtl(Duration changed) {
+        return new LockOptions(value, changed, maxWait);
+    }
+
+    /** Returns a copy with the given limit for waiting. */
+    public LockOptions withMaxWait(Duration changed) {
+        return new LockOptions(value, ttl, Optional.of(changed));
+    }
+}

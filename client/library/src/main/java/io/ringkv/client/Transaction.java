@@ -1,0 +1,261 @@
+package io.ringkv.client;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.DeleteOp;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.TxnCheck;
+import io.ringkv.rpc.TxnWrite;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Reads and writes on any shards that take effect together, at one instant, or not at all. Transactions are strictly
+ * serializable together with plain linearizable operations.
+ *
+ * <p>A transaction is optimistic: it takes no locks before it commits, buffers its writes, and commits only if nothing
+ * that it read has changed. Until then, its reads may be inconsistent with each other. Prefer
+ * {@link RingKvClient#transact}, which retries after a conflict. A transaction that is never committed needs no cleanup.
+ *
+ * <p>Thread-safe. It may have 1000 reads and writes, on 64 shards, with 2 MiB of keys and written values.
+ */
+public final class Transaction {
+    /** @param revision the shard had reached at least this revision when the key was read */
+    private record Read(Optional<KeyValue> entry, long revision) {
+        long modRevision() {
+            return entry.map(KeyValue::modRevision).orElse(0L);
+        }
+    }
+
+    private final Calls calls;
+    private final Duration timeout;
+    private final Map<Bytes, Read> reads = new LinkedHashMap<>();
+    private final Map<Bytes, TxnWrite> writes = new LinkedHashMap<>();
+    private final Set<FencingToken> guards = new LinkedHashSet<>();
+    private int replies;
+    private boolean ended;
+
+    Transaction(Calls calls, Duration timeout) {
+        this.calls = calls;
+        this.timeout = timeout;
+    }
+
+    /** Returns a blocking view of this transaction. */
+    public BlockingTransaction blocking() {
+        return new BlockingTransaction(this);
+    }
+
+    /** Reads a key, as changed by this transaction's own writes. Empty if it does not exist. */
+    public CompletableFuture<Optional<Bytes>> get(Bytes key) {
+        return getAll(List.of(key)).thenApply(values -> Optional.ofNullable(values.get(key)));
+    }
+
+    /** See {@link #get(Bytes)}. */
+    public CompletableFuture<Optional<Bytes>> get(String key) {
+        return get(Bytes.ofText(key));
+    }
+
+    /** Reads several keys in one round trip. Those that do not exist are left out. */
+    public CompletableFuture<Map<Bytes, Bytes>> getAll(Collection<Bytes> keys) {
+        List<Bytes> wanted = List.copyOf(keys);
+        Map<Bytes, TxnWrite> own = ownWrites(wanted);
+        return fetch(wanted.stream().filter(key -> !own.containsKey(key)).toList())
+                .thenApply(fetched -> {
+                    Map<Bytes, Bytes> values = new LinkedHashMap<>();
+                    for (Bytes key : wanted) {
+                        TxnWrite write = own.get(key);
+                        if (write == null) {
+                            entryOf(key).ifPresent(entry -> values.put(key, entry.value()));
+                        } else if (write.getItem().hasPut()) {
+                            values.put(
+                                    key,
+                                    Bytes.wrap(
+                                            write.getItem().getPut().getValue().toByteArray()));
+                        }
+                    }
+                    return Collections.unmodifiableMap(values);
+                });
+    }
+
+    /** Reads a key with its revisions as it is stored, without this transaction's own writes. */
+    public CompletableFuture<Optional<KeyValue>> getStored(Bytes key) {
+        return fetch(List.of(key)).thenApply(fetched -> entryOf(key));
+    }
+
+    /** Sets the value of a key, and removes its TTL or lease. */
+    public Transaction put(Bytes key, Bytes value) {
+        return write(key, Operations.putWrite(key, value).build());
+    }
+
+    /** Sets the value of a key that expires. */
+    public Transaction put(Bytes key, Bytes value, Expiry expiry) {
+        return write(key, Operations.expiring(Operations.putWrite(key, value), expiry));
+    }
+
+    /** See {@link #put(Bytes, Bytes)}. */
+    public Transaction put(String key, String value) {
+        return put(Bytes.ofText(key), Bytes.ofText(value));
+    }
+
+    /** Removes a key, if it exists. */
+    public Transaction delete(Bytes key) {
+        LimitChecks.checkKeyLength(key.size());
+        DeleteOp.Builder delete = DeleteOp.newBuilder().setKey(Operations.view(key));
+        return write(
+                key,
+                TxnWrite.newBuilder()
+                        .setItem(BatchItem.newBuilder().setDelete(delete))
+                        .build());
+    }
+
+    /** See {@link #delete(Bytes)}. */
+    public Transaction delete(String key) {
+        return delete(Bytes.ofText(key));
+    }
+
+    /** Commits only if the token still holds its lock; otherwise the commit fails with LOCK_LOST. */
+    public synchronized Transaction guard(FencingToken token) {
+        checkRoom(1);
+        guards.add(token);
+        return this;
+    }
+
+    /**
+     * Commits, and ends the transaction. Fails with TXN_CONFLICT if a key that it read has changed, or another transaction
+     * is committing one of its keys. After any failure outside the families OUTCOME_UNKNOWN and INTERNAL, nothing was written.
+     */
+    public CompletableFuture<Void> commit() {
+        return attempt().thenAccept(outcome -> {
+            RingKvException failure = outcome.failure();
+            if (failure != null) {
+                throw failure;
+            }
+        });
+    }
+
+    CompletableFuture<Commit.Outcome> attempt() {
+        List<TxnCheck> checks = new ArrayList<>();
+        List<TxnWrite> buffered;
+        synchronized (this) {
+            checkRoom(0);
+            ended = true;
+            // Guards come first, so that a lost lock is not reported as a conflict.
+            guards.forEach(token -> checks.add(
+                    check(token.lock()).setCreateRevision(token.value()).build()));
+            reads.forEach((key, read) ->
+                    checks.add(check(key).setModRevision(read.modRevision()).build()));
+            buffered = List.copyOf(writes.values());
+        }
+        if (!isReadOnly()) {
+            return Commit.run(calls, checks, buffered, timeout);
+        }
+        return validate()
+                .thenApply(valid -> new Commit.Outcome(
+                        new ShardId(1),
+                        0,
+                        valid
+                                ? null
+                                : new RingKvException(
+                                        ErrorCode.TXN_CONFLICT, "A key changed while the transaction was reading"),
+                        0));
+    }
+
+    /** Whether all reads held at one instant: between the last of them and this second round of reads. */
+    CompletableFuture<Boolean> validate() {
+        Map<Bytes, Read> first;
+        synchronized (this) {
+            if (replies <= 1) {
+                return Calls.done(true);
+            }
+            first = Map.copyOf(reads);
+        }
+        AtomicBoolean valid = new AtomicBoolean(true);
+        return multiGet(List.copyOf(first.keySet()), true, (keys, found, reply) -> {
+                    for (Bytes key : keys) {
+                        Read before = Objects.requireNonNull(first.get(key));
+                        KeyValue now = found.get(key);
+                        // An absent key may have been created and deleted in between, unless nothing was deleted.
+                        if (now == null
+                                ? before.entry.isPresent() || reply.getNumber() > before.revision
+                                : now.modRevision() != before.modRevision()) {
+                            valid.set(false);
+                        }
+                    }
+                })
+                .thenApply(result -> valid.get());
+    }
+
+    synchronized boolean isReadOnly() {
+        return writes.isEmpty() && guards.isEmpty();
+    }
+
+    synchronized Set<Bytes> keysRead() {
+        return Set.copyOf(reads.keySet());
+    }
+
+    private CompletableFuture<?> fetch(List<Bytes> keys) {
+        List<Bytes> missing;
+        synchronized (this) {
+            missing = keys.stream()
+                    .filter(key -> !reads.containsKey(key))
+                    .distinct()
+                    .toList();
+            checkRoom(missing.size());
+        }
+        return missing.isEmpty() ? Calls.done(true) : multiGet(missing, false, this::fetched);
+    }
+
+    private CompletableFuture<MultiGetResult> multiGet(
+            List<Bytes> keys, boolean revisionsOnly, MultiGet.Listener listener) {
+        ReadOptions options = ReadOptions.defaults().withTimeout(timeout).withMetadataOnly(revisionsOnly);
+        return new MultiGet(calls.core(), keys, options, listener).start();
+    }
+
+    private synchronized void fetched(List<Bytes> keys, Map<Bytes, KeyValue> found, Reply reply) {
+        replies++;
+        keys.forEach(
+                key -> reads.putIfAbsent(key, new Read(Optional.ofNullable(found.get(key)), reply.getRevisionSeen())));
+    }
+
+    private synchronized Optional<KeyValue> entryOf(Bytes key) {
+        return Objects.requireNonNull(reads.get(key)).entry;
+    }
+
+    private synchronized Map<Bytes, TxnWrite> ownWrites(List<Bytes> keys) {
+        Map<Bytes, TxnWrite> own = new HashMap<>();
+        keys.forEach(key -> own.compute(key, (same, none) -> writes.get(key)));
+        return own;
+    }
+
+    private synchronized Transaction write(Bytes key, TxnWrite write) {
+        checkRoom(writes.containsKey(key) ? 0 : 1);
+        writes.put(key, write);
+        return this;
+    }
+
+    private void checkRoom(int more) {
+        if (ended) {
+            throw new IllegalStateException("The transaction has ended. Begin a new one.");
+        }
+        LimitChecks.checkTransaction(reads.size() + writes.size() + guards.size() + more, 0, 0);
+    }
+
+    private static TxnCheck.Builder check(Bytes key) {
+        return TxnCheck.newBuilder().setKey(Operations.view(key));
+    }
+}

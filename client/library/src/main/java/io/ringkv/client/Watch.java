@@ -1,0 +1,200 @@
+package io.ringkv.client;
+
+import io.ringkv.client.wiring.CallbackThreads;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.shardmap.ShardMap;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reports every change of a key or prefix once, and in order for each key, or else {@link WatchEvent.HistoryGone}. It
+ * continues by itself after leader changes, moves and outages. Nothing is queued for a slow consumer: it only lags.
+ *
+ * <p>One consumer at a time may use either {@link #next} or the iterator; any thread may close it.
+ */
+public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
+    private static final long BATCH_NANOS = 1_000_000_000;
+
+    private final Calls calls;
+    private final ClusterId cluster;
+    private final List<WatchedRange> ranges = new ArrayList<>();
+    private final CompletableFuture<Watch> started = new ClientFuture<>();
+    private final long startDeadlineNanos;
+    private volatile boolean closed;
+
+    // Only on the event loop.
+    private boolean listing;
+    private @Nullable CompletableFuture<WatchBatch> pending;
+    private @Nullable Throwable failure;
+
+    private Watch(Calls calls, WatchRequest request, ShardMap map) {
+        this.calls = calls;
+        this.cluster = map.cluster();
+        this.listing = request.listing() && request.cursor().isEmpty();
+        this.startDeadlineNanos = calls.nanos() + request.timeout().toNanos();
+        TokenRange all = request.isPrefix() ? TokenRange.fullCircle() : Operations.rangeOf(request.key());
+        request.cursor()
+                .map(cursor -> cursor.rangesFor(request, cluster))
+                .orElse(Map.of(all, WatchedRange.NOW))
+                .forEach((range, revision) -> ranges.add(new WatchedRange(calls, request, range, revision, listing)));
+    }
+
+    static CompletableFuture<Watch> start(Calls calls, WatchRequest request) {
+        return calls.withMap(request.timeout(), map -> {
+            Watch watch = new Watch(calls, request, map);
+            watch.advance();
+            return watch.started;
+        });
+    }
+
+    /**
+     * Returns the next events as soon as there are some, or an empty batch after about a second. Fails with HISTORY_GONE
+     * after that event, with CLIENT_CLOSED after {@link #close}, and with any error that waiting does not cure.
+     */
+    public CompletableFuture<WatchBatch> next() {
+        CompletableFuture<WatchBatch> batch = new ClientFuture<>();
+        calls.onLoop(batch, () -> {
+            if (pending != null) {
+                batch.completeExceptionally(new IllegalStateException("the previous batch has not arrived yet"));
+                return;
+            }
+            pending = batch;
+            calls.core().track(batch, Duration.ofNanos(BATCH_NANOS), this::deliver);
+            // Deferred, because a consumer that calls this from a callback would otherwise recurse.
+            calls.core().loop().later(this::advance);
+        });
+        return batch;
+    }
+
+    /** Returns a blocking iterator. It ends after {@link WatchEvent.HistoryGone}, or when the watch is closed. */
+    @Override
+    public Iterator<WatchEvent> iterator() {
+        return new Events();
+    }
+
+    /** Ends the watch. */
+    @Override
+    public void close() {
+        closed = true;
+        calls.core().runIfOpen(() -> end(new RingKvException(ErrorCode.CLIENT_CLOSED, "The watch was closed")));
+    }
+
+    /** Hands over what has arrived, and sends the requests that are due. */
+    private void advance() {
+        if (failure != null) {
+            end(failure);
+            return;
+        }
+        if (!started.isDone() && ranges.stream().allMatch(WatchedRange::hasBegun)) {
+            started.complete(this);
+            return;
+        }
+        if (pending != null && (ranges.stream().anyMatch(WatchedRange::hasEvents) || (listing && isListed()))) {
+            deliver();
+            return;
+        }
+        for (int i = 0; i < ranges.size(); i++) {
+            WatchedRange range = ranges.get(i);
+            boolean isWanted = started.isDone() ? pending != null && range.isListing() == listing : !range.hasBegun();
+            if (isWanted && range.isIdle()) {
+                range.splitOff().ifPresent(ranges::add);
+                // The reply must not be handled inside this loop, even if the request fails at once.
+                var unused = range.step()
+                        .whenComplete((done, error) -> calls.core().loop().later(() -> stepped(range, error)));
+            }
+        }
+    }
+
+    private void stepped(WatchedRange range, @Nullable Throwable error) {
+        range.stepped();
+        boolean mayWait = started.isDone() || startDeadlineNanos - calls.nanos() > 0;
+        if (error != null && !(mayWait && WatchedRange.isCurable(error))) {
+            end(Calls.cause(error));
+        } else {
+            advance();
+        }
+    }
+
+    private boolean isListed() {
+        return ranges.stream().noneMatch(WatchedRange::isListing);
+    }
+
+    private void deliver() {
+        CompletableFuture<WatchBatch> batch = pending;
+        if (batch == null) {
+            return;
+        }
+        pending = null;
+        List<WatchEvent> events = new ArrayList<>();
+        Map<TokenRange, Long> revisions = new HashMap<>();
+        ranges.forEach(range -> range.handOver(events, revisions));
+        Optional<WatchEvent.HistoryGone> gone =
+                ranges.stream().flatMap(range -> range.gone().stream()).findFirst();
+        if (gone.isPresent()) {
+            events.add(gone.get());
+            failure = new RingKvException(
+                    ErrorCode.HISTORY_GONE,
+                    "The watch has missed changes of the tokens " + gone.get().range());
+        } else if (listing && isListed()) {
+            listing = false;
+            events.add(new WatchEvent.Synced());
+        }
+        Optional<WatchCursor> cursor = listing ? Optional.empty() : Optional.of(new WatchCursor(cluster, revisions));
+        batch.complete(new WatchBatch(events, cursor, ranges.stream().allMatch(WatchedRange::isConnected)));
+    }
+
+    private void end(Throwable reason) {
+        Throwable first = failure == null ? reason : failure;
+        failure = first;
+        started.completeExceptionally(first);
+        CompletableFuture<WatchBatch> batch = pending;
+        pending = null;
+        if (batch != null) {
+            batch.completeExceptionally(first);
+        }
+    }
+
+    private final class Events implements Iterator<WatchEvent> {
+        private Iterator<WatchEvent> batch = Collections.emptyIterator();
+        private boolean gone;
+
+        @Override
+        public boolean hasNext() {
+            while (!batch.hasNext() && !gone && !closed) {
+                CallbackThreads.checkMayBlock();
+                try {
+                    batch = BlockingRingKvClient.await(Watch.this.next(), ErrorCode.UNAVAILABLE)
+                            .events()
+                            .iterator();
+                } catch (RingKvException e) {
+                    if (!closed) {
+                        throw e;
+                    }
+                }
+            }
+            return batch.hasNext();
+        }
+
+        @Override
+        public WatchEvent next() {
+            if (!hasNext()) {
+                throw new NoSuchElementException("the watch has ended");
+            }
+            WatchEvent event = batch.next();
+            gone = event instanceof WatchEvent.HistoryGone;
+            return event;
+        }
+    }
+}

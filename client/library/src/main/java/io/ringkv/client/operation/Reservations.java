@@ -1,0 +1,55 @@
+package io.ringkv.client.operation;
+
+import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.client.route.ShardRoute;
+import io.ringkv.client.route.ShardRouter;
+import io.ringkv.client.session.ShardSession;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.rpc.OpenOp;
+import io.ringkv.rpc.OperationType;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Makes {@link Reservation}s. Runs on the client's event loop. */
+public final class Reservations {
+    private final OperationRunner runner;
+    private final ShardRouter router;
+    private final SequenceAllocator sequences;
+
+    Reservations(OperationRunner runner, ShardRouter router, SequenceAllocator sequences) {
+        this.runner = runner;
+        this.router = router;
+        this.sequences = sequences;
+    }
+
+    /** Reserves the next sequence number on a shard, after opening the session if its id is not known yet. */
+    public CompletableFuture<Reservation> reserve(ShardId shard, ShardCalls calls, Duration timeout) {
+        ShardRoute route = router.route(shard);
+        if (route == null) {
+            return CompletableFuture.failedFuture(
+                    new RingKvException(ErrorCode.UNKNOWN_SHARD, "Shard " + shard + " is not in the shard map"));
+        }
+        ShardSession<PendingOperation> session = sequences.sessionOf(route);
+        if (session.id() == 0) {
+            int generation = session.generation();
+            OpenOp open = OpenOp.newBuilder()
+                    .setClientId(IdMessages.toBytes(session.client()))
+                    .setIdleMillis(runner.sessionIdleMillis())
+                    .build();
+            return calls.call(OperationType.OPERATION_TYPE_OPEN, open, new Target.Shard(shard), timeout)
+                    .thenCompose(reply -> {
+                        session.learned(reply.getNumber(), generation);
+                        return reserve(shard, calls, timeout);
+                    });
+        }
+        if (session.window().isFull()) {
+            return CompletableFuture.failedFuture(new RingKvException(
+                    ErrorCode.OVERLOADED,
+                    "The session on shard " + shard + " has reached its limit of outstanding writes"));
+        }
+        return CompletableFuture.completedFuture(new Reservation(sequences, shard, session));
+    }
+}

@@ -1,0 +1,52 @@
+package io.ringkv.client.operation;
+
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.rpc.Consistency;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.TxnOp;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Sends protocol operations to shards, with the client's routing and retries. For RingKV's own servers and tools; not API.
+ * Thread-safe.
+ */
+public interface ShardCalls {
+    /** A client that has these calls. */
+    interface Source {
+        ShardCalls shardCalls();
+    }
+
+    /** The calls of a client from {@link RingKvClient#connect}, or of a wrapper around one. */
+    static ShardCalls of(RingKvClient client) {
+        return ((Source) client.unwrap()).shardCalls();
+    }
+
+    /**
+     * Sends a request. Never throws.
+     *
+     * @return the shard's answer, whose code is OK or of the families NOT_FOUND and CONDITION_FAILED
+     */
+    CompletableFuture<Reply> call(OperationRequest request);
+
+    /** Sends an operation to the leader of a shard. */
+    default CompletableFuture<Reply> call(OperationType type, MessageLite body, Target target, Duration timeout) {
+        return call(request(type, body, target, timeout));
+    }
+
+    /** A request for the leader of a shard. */
+    static OperationRequest request(OperationType type, MessageLite body, Target target, Duration timeout) {
+        return new OperationRequest(
+                type, body.toByteString(), target, Consistency.CONSISTENCY_LINEARIZABLE, false, timeout);
+    }
+
+    /** Opens the session on a shard if necessary, and reserves its next sequence number. */
+    CompletableFuture<Reservation> reserve(ShardId shard, Duration timeout);
+
+    /** Sends a TXN under a reserved sequence number, which is released when it has completed. */
+    CompletableFuture<Reply> call(Reservation reservation, TxnOp operation, Duration timeout);
+}

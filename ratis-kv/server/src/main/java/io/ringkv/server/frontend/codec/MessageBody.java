@@ -1,0 +1,204 @@
+package io.ringkv.server.frontend.codec;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.DiscardUnknownFieldsParser;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.FinishOp;
+import io.ringkv.rpc.GrantOp;
+import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.LeasesOp;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.TxnCheck;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.TxnPart;
+import io.ringkv.rpc.TxnWrite;
+import io.ringkv.rpc.VersionsOp;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The validated body of an operation of transaction.proto or history.proto. These are parsed into messages; only plain
+ * reads and writes are worth reading in place.
+ *
+ * @param message the operation
+ * @param tokens the tokens of its keys or leases
+ * @param routedByToken whether it must be refused unless the shard owns the tokens. Otherwise it is addressed to a shard
+ * @param shards other shards that this one would have to reach
+ * @param grows whether it may increase the amount of stored data
+ */
+public record MessageBody(
+        Message message, List<Token> tokens, boolean routedByToken, List<Integer> shards, boolean grows) {
+    /**
+     * Parses a body.
+     *
+     * @return null if the type is one of operation.proto
+     * @throws RingKvException if the body is not valid
+     */
+    static @Nullable MessageBody read(OperationType type, byte[] frame, int offset, int length) {
+        Source body = new Source(type, frame, offset, length);
+        return switch (type) {
+            case OPERATION_TYPE_TXN -> txn(body.parse(TxnOp.parser()), body);
+            case OPERATION_TYPE_PREPARE -> prepare(body.parse(PrepareOp.parser()), body);
+            case OPERATION_TYPE_COMMIT, OPERATION_TYPE_ABORT -> toShard(body.parse(FinishOp.parser()));
+            case OPERATION_TYPE_DECIDE -> toShard(body.parse(DecideOp.parser()));
+            case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE ->
+                toShard(body.parse(HoldOp.parser()));
+            case OPERATION_TYPE_SCAN_AT -> toShard(body.parse(ScanAtOp.parser()));
+            case OPERATION_TYPE_RETAIN -> {
+                RetainOp retain = body.parse(RetainOp.parser());
+                body.require(
+                        Long.compareUnsigned(retain.getSettings().getKeepMillis(), Limits.MAX_TTL_MILLIS) <= 0,
+                        "keeps history for more than 365 days");
+                yield toShard(retain);
+            }
+            case OPERATION_TYPE_CHANGES -> {
+                ChangesOp changes = body.parse(ChangesOp.parser());
+                LimitChecks.checkKeyLength(Math.max(changes.getKey().size(), changes.getPrefix() ? 1 : 0));
+                yield toShard(changes);
+            }
+            case OPERATION_TYPE_VERSIONS -> {
+                VersionsOp versions = body.parse(VersionsOp.parser());
+                body.require(versions.getBeforeRevision() >= 0, "has a revision above 2^63");
+                yield toToken(versions, List.of(tokenOfKey(versions.getKey())), false);
+            }
+            case OPERATION_TYPE_GRANT -> {
+                GrantOp grant = body.parse(GrantOp.parser());
+                LimitChecks.checkLeaseMillis(grant.getTtlMillis());
+                yield toToken(grant, List.of(new Token(grant.getToken())), true);
+            }
+            case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE -> {
+                LeaseOp lease = body.parse(LeaseOp.parser());
+                yield toToken(lease, List.of(body.tokenOfLease(lease.getLease())), false);
+            }
+            case OPERATION_TYPE_LEASES -> {
+                LeasesOp leases = body.parse(LeasesOp.parser());
+                body.require(
+                        leases.getLeasesCount() <= Limits.MAX_GET_KEYS
+                                && leases.getAfter().size() <= Limits.LEASE_ID_BYTES,
+                        "has more than " + Limits.MAX_GET_KEYS + " leases, or an invalid position");
+                yield toToken(
+                        leases,
+                        leases.getLeasesList().stream().map(body::tokenOfLease).toList(),
+                        false);
+            }
+            default -> null;
+        };
+    }
+
+    private static MessageBody toShard(Message message) {
+        return new MessageBody(message, List.of(), false, List.of(), false);
+    }
+
+    private static MessageBody toToken(Message message, List<Token> tokens, boolean grows) {
+        return new MessageBody(message, tokens, true, List.of(), grows);
+    }
+
+    private static MessageBody txn(TxnOp txn, Source body) {
+        body.require(txn.hasId() == (txn.getPartsCount() > 0), "must have both an id and parts, or neither");
+        // A home that only confirms shared locks has a part of its own.
+        LimitChecks.checkTransaction(0, txn.getPartsCount(), 0);
+        List<Integer> shards =
+                txn.getPartsList().stream().map(TxnPart::getShard).toList();
+        return new MessageBody(
+                txn,
+                tokens(txn.getChecksList(), txn.getWritesList(), body),
+                shards.isEmpty(),
+                shards,
+                grows(txn.getWritesList()));
+    }
+
+    private static MessageBody prepare(PrepareOp prepare, Source body) {
+        body.require(prepare.getId().getSession() != 0, "has no transaction id");
+        return new MessageBody(
+                prepare,
+                tokens(prepare.getChecksList(), prepare.getWritesList(), body),
+                false,
+                List.of(prepare.getId().getHome()),
+                grows(prepare.getWritesList()));
+    }
+
+    private static List<Token> tokens(List<TxnCheck> checks, List<TxnWrite> writes, Source body) {
+        LimitChecks.checkTransaction(checks.size() + writes.size(), 0, TxnMessages.bytesOf(checks, writes));
+        List<Token> tokens = new ArrayList<>(checks.size() + writes.size());
+        checks.forEach(check -> tokens.add(tokenOfKey(check.getKey())));
+        for (TxnWrite write : writes) {
+            BatchItem item = write.getItem();
+            tokens.add(tokenOfKey(TxnMessages.keyOf(item)));
+            LimitChecks.checkValueLength(Math.max(
+                    item.getPut().getValue().size(),
+                    item.getCompareAndSet().getValue().size()));
+            if (write.hasTtlMillis()) {
+                LimitChecks.checkTtlMillis(write.getTtlMillis());
+            } else if (write.hasLease()) {
+                body.checkLease(write.getLease());
+            }
+        }
+        return tokens;
+    }
+
+    private static boolean grows(List<TxnWrite> writes) {
+        return writes.stream()
+                .map(TxnWrite::getItem)
+                .anyMatch(item -> !item.hasDelete() && !item.getCompareAndSet().hasDelete());
+    }
+
+    private static Token tokenOfKey(ByteString key) {
+        LimitChecks.checkKeyLength(key.size());
+        return KeyHash.token(key.toByteArray());
+    }
+
+    private record Source(OperationType type, byte[] frame, int offset, int length) {
+        /** Rejects unknown fields at any depth, because a later release could give them a meaning in the log. */
+        <T extends Message> T parse(Parser<T> parser) {
+            try {
+                T known = DiscardUnknownFieldsParser.wrap(parser).parseFrom(frame, offset, length);
+                if (known.getSerializedSize() != length && !known.equals(parser.parseFrom(frame, offset, length))) {
+                    throw new RingKvException(
+                            ErrorCode.OPERATION_UNSUPPORTED,
+                            "The body of " + OperationBody.nameOf(type)
+                                    + " has a field that this server does not know");
+                }
+                return known;
+            } catch (InvalidProtocolBufferException e) {
+                throw invalid("cannot be read: " + e.getMessage());
+            }
+        }
+
+        Token tokenOfLease(ByteString lease) {
+            checkLease(lease);
+            return TxnMessages.tokenOf(lease);
+        }
+
+        void checkLease(ByteString lease) {
+            require(lease.size() == Limits.LEASE_ID_BYTES, "has a lease id whose size is not 16 bytes");
+        }
+
+        void require(boolean valid, String problem) {
+            if (!valid) {
+                throw invalid(problem);
+            }
+        }
+
+        private RingKvException invalid(String problem) {
+            return new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "The body of " + OperationBody.nameOf(type) + " " + problem);
+        }
+    }
+}

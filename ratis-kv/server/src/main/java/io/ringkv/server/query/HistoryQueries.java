@@ -1,0 +1,238 @@
+package io.ringkv.server.query;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.Change;
+import io.ringkv.rpc.ChangeType;
+import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.ScanResult;
+import io.ringkv.rpc.VersionsOp;
+import io.ringkv.rpc.VersionsResult;
+import io.ringkv.server.engine.ScanRange;
+import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.history.OldVersion;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers CHANGES, SCAN_AT and VERSIONS; see history.proto.
+ *
+ * <p>Invariant: a page checks range and floor in the view from which it takes its entries and its next position. So a
+ * position never overtakes a change, and trimming never drops one unnoticed.
+ */
+public final class HistoryQueries {
+    /** A page reads at most this many revisions or keys, because applying may have to wait for it. */
+    private static final int STEPS_MAX = 1_024;
+
+    private static final long READ_BYTES_MAX = 8L << 20;
+
+    private HistoryQueries() {}
+
+    /**
+     * The keys that have changed.
+     *
+     * @param revision the revision up to which they are complete
+     */
+    public record ChangedKeys(List<ByteString> keys, long revision) {}
+
+    /** The keys that have changed after a revision; empty if that is not known cheaply. */
+    public static Optional<ChangedKeys> changedKeys(ShardView view, long after) {
+        long last = view.meta().revision();
+        if (after < view.summary().historyFloor(view.meta()) || last - after > Limits.MAX_ENTRY_OPERATIONS) {
+            return Optional.empty();
+        }
+        List<ByteString> keys = new ArrayList<>();
+        for (long revision = after + 1; revision <= last; revision++) {
+            ChangeRecord record = changeRecord(view, revision);
+            if (record == null) {
+                return Optional.empty();
+            }
+            record.getItemsList().forEach(item -> keys.add(item.getKey()));
+        }
+        return Optional.of(new ChangedKeys(keys, last));
+    }
+
+    /** The change record of a revision; null if it is not kept. */
+    public static @Nullable ChangeRecord changeRecord(ShardView view, long revision) {
+        byte[] stored = view.record(HistoryKeys.change(revision));
+        return stored == null ? null : Protobuf.stored(ChangeRecord.parser(), stored);
+    }
+
+    /** A page of changes after a revision, which is at least that of the operation. */
+    public static QueryResult changes(ShardView view, ChangesOp operation, long after) {
+        TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
+        QueryResult refusal = check(view, range, after);
+        if (refusal != null) {
+            return refusal;
+        }
+        ChangesResult.Builder page = ChangesResult.newBuilder();
+        long last = Math.min(view.meta().revision(), after + STEPS_MAX);
+        long revision = after;
+        long bytes = 0;
+        while (revision < last && bytes < Limits.MAX_PAGE_BYTES) {
+            ChangeRecord record = changeRecord(view, ++revision);
+            if (record == null) {
+                return gone(view, after);
+            }
+            for (ChangeRecord.Item item : record.getItemsList()) {
+                ByteString key = item.getKey();
+                if ((operation.getPrefix() ? key.startsWith(operation.getKey()) : key.equals(operation.getKey()))
+                        && range.contains(KeyHash.token(key.toByteArray()))) {
+                    Change change = changeAt(view, item, revision);
+                    if (change == null) {
+                        return gone(view, after);
+                    }
+                    page.addChanges(change);
+                    bytes += change.getSerializedSize();
+                }
+            }
+        }
+        return QueryResult.of(revision, page.setMore(revision < view.meta().revision()));
+    }
+
+    private static @Nullable Change changeAt(ShardView view, ChangeRecord.Item item, long revision) {
+        byte[] key = item.getKey().toByteArray();
+        if (item.getType() != ChangeType.CHANGE_TYPE_PUT) {
+            return deletion(key, item.getType(), revision);
+        }
+        byte[] current = view.record(InternalKey.data(key));
+        if (current != null && DataRecord.modRevisionOf(current) == revision) {
+            return put(key, current);
+        }
+        byte[] old = view.record(HistoryKeys.version(key, revision));
+        return old == null ? null : put(key, OldVersion.parse(old).record());
+    }
+
+    /** A page of the keys as they were at a revision. */
+    public static QueryResult scanAt(ShardView view, ScanAtOp operation, ScanRange scan) {
+        TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
+        long revision = operation.getRevision();
+        QueryResult refusal = check(view, range, revision);
+        if (refusal != null) {
+            return refusal;
+        }
+        ScanResult.Builder page = ScanResult.newBuilder();
+        KeysAtRevision keys = new KeysAtRevision(view, scan.start(), revision);
+        byte[] end = scan.end();
+        long bytes = 0;
+        for (int step = 0; ; step++) {
+            byte[] key = keys.peek();
+            if (key == null || (end != null && Arrays.compareUnsigned(key, end) >= 0)) {
+                return QueryResult.of(revision, page);
+            }
+            if (step == STEPS_MAX
+                    || page.getEntriesCount() == scan.limit()
+                    || bytes >= scan.byteLimit()
+                    || keys.bytesRead() >= READ_BYTES_MAX) {
+                return QueryResult.of(revision, page.setMore(true).setNextStart(ByteString.copyFrom(key)));
+            }
+            byte[] record = keys.take(key);
+            if (record != null && range.contains(KeyHash.token(key))) {
+                Entry entry = DataRecord.parse(record).toEntry(key, !scan.keysOnly());
+                page.addEntries(entry);
+                bytes += key.length + entry.getValue().size();
+            }
+        }
+    }
+
+    /** A page of one key's changes, newest first. */
+    public static QueryResult versions(ShardView view, VersionsOp operation) {
+        byte[] key = operation.getKey().toByteArray();
+        if (!view.meta().range().contains(KeyHash.token(key))) {
+            return rangeChanged(view);
+        }
+        long before = operation.getBeforeRevision() == 0 ? Long.MAX_VALUE : operation.getBeforeRevision();
+        long floor = view.summary().historyFloor(view.meta());
+        VersionsResult.Builder page = VersionsResult.newBuilder()
+                .setFloor(floor)
+                .setRetaining(view.summary().control().getHistoryOn())
+                .setSettings(view.summary().control().getHistorySettings());
+        byte[] current = view.record(InternalKey.data(key));
+        long bytes = 0;
+        if (current != null && DataRecord.modRevisionOf(current) < before) {
+            page.addChanges(put(key, current));
+            bytes += current.length;
+        }
+        StoreCursor cursor = view.cursor(HistoryKeys.version(key, before - 1));
+        while (cursor.next() && Arrays.equals(HistoryKeys.userKeyOf(cursor.key()), key)) {
+            OldVersion old = OldVersion.parse(cursor.record());
+            if (old.replacedAt() <= floor) {
+                break;
+            }
+            if (page.getChangesCount() >= STEPS_MAX || bytes >= Limits.MAX_PAGE_BYTES) {
+                page.setMore(true);
+                break;
+            }
+            if (old.replacedBy() != ChangeType.CHANGE_TYPE_PUT && old.replacedAt() < before) {
+                page.addChanges(deletion(key, old.replacedBy(), old.replacedAt()));
+            }
+            page.addChanges(put(key, old.record()));
+            bytes += 2L * key.length + old.record().length;
+        }
+        return QueryResult.of(view.meta().revision(), page);
+    }
+
+    private static @Nullable QueryResult check(ShardView view, TokenRange range, long revision) {
+        ShardMeta meta = view.meta();
+        if (!meta.range().contains(range)) {
+            return rangeChanged(view);
+        }
+        if (Long.compareUnsigned(revision, meta.revision()) > 0) {
+            return QueryResult.refused(
+                    ErrorCode.REVISION_NOT_REACHED,
+                    view.summary().historyFloor(meta),
+                    "Shard " + meta.shard() + " is at revision " + meta.revision() + ", below "
+                            + Long.toUnsignedString(revision));
+        }
+        return revision < view.summary().historyFloor(meta) ? gone(view, revision) : null;
+    }
+
+    static QueryResult rangeChanged(ShardView view) {
+        return QueryResult.refused(
+                ErrorCode.RANGE_CHANGED,
+                0,
+                "Shard " + view.meta().shard() + " holds only the tokens "
+                        + view.meta().range());
+    }
+
+    private static QueryResult gone(ShardView view, long revision) {
+        long floor = view.summary().historyFloor(view.meta());
+        String has = view.summary().control().getHistoryOn()
+                ? " has its history from revision "
+                : " keeps no history and is at revision ";
+        return QueryResult.refused(
+                ErrorCode.HISTORY_GONE,
+                floor,
+                "Shard " + view.meta().shard() + has + floor + ", so revision " + revision + " cannot be read");
+    }
+
+    private static Change put(byte[] key, byte[] record) {
+        return Change.newBuilder()
+                .setEntry(DataRecord.parse(record).toEntry(key, true))
+                .build();
+    }
+
+    private static Change deletion(byte[] key, ChangeType type, long revision) {
+        return Change.newBuilder()
+                .setType(type)
+                .setEntry(Entry.newBuilder().setKey(ByteString.copyFrom(key)).setModRevision(revision))
+                .build();
+    }
+}

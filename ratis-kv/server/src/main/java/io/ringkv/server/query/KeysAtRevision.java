@@ -1,0 +1,87 @@
+package io.ringkv.server.query;
+
+import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.history.HistoryKeys;
+import io.ringkv.server.shard.history.OldVersion;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** Iterates over the keys that have a current record or an old version, and finds the record that each had at a revision. */
+final class KeysAtRevision {
+    /** Beyond this many versions of one key, a new cursor is cheaper than stepping. */
+    private static final int STEPS_BEFORE_SEEK = 4;
+
+    private final ShardView view;
+    private final long revision;
+    private final StoreCursor current;
+    private StoreCursor versions;
+    private byte @Nullable [] currentKey;
+    private byte @Nullable [] versionKey;
+    private long bytesRead;
+
+    KeysAtRevision(ShardView view, byte[] start, long revision) {
+        this.view = view;
+        this.revision = revision;
+        this.current = view.cursor(InternalKey.data(start));
+        this.versions = view.cursor(HistoryKeys.version(start, Long.MAX_VALUE));
+        nextCurrent();
+        nextVersion();
+        bytesRead = 0;
+    }
+
+    /** The next key; null at the end. */
+    byte @Nullable [] peek() {
+        return currentKey == null || (versionKey != null && Arrays.compareUnsigned(versionKey, currentKey) < 0)
+                ? versionKey
+                : currentKey;
+    }
+
+    /** Moves past the key from {@link #peek}, and returns its record at the revision; null if it was absent. */
+    byte @Nullable [] take(byte[] key) {
+        byte[] found = null;
+        if (Arrays.equals(key, currentKey)) {
+            found = DataRecord.modRevisionOf(current.record()) <= revision ? current.record() : null;
+            nextCurrent();
+        }
+        if (found == null) {
+            skipVersions(key, revision);
+            if (Arrays.equals(key, versionKey)) {
+                OldVersion newest = OldVersion.parse(versions.record());
+                found = newest.replacedAt() > revision ? newest.record() : null;
+            }
+        }
+        skipVersions(key, 0);
+        return found;
+    }
+
+    long bytesRead() {
+        return bytesRead;
+    }
+
+    /** Skips the key's versions that are newer than this revision. */
+    private void skipVersions(byte[] key, long modRevision) {
+        if (!Arrays.equals(key, versionKey)) {
+            return;
+        }
+        byte[] target = HistoryKeys.version(key, modRevision);
+        for (int step = 0; versionKey != null && Arrays.compareUnsigned(versions.key(), target) < 0; step++) {
+            if (step == STEPS_BEFORE_SEEK) {
+                versions = view.cursor(target);
+            }
+            nextVersion();
+        }
+    }
+
+    private void nextCurrent() {
+        currentKey = current.next() && current.key()[0] == InternalKey.DATA ? InternalKey.userKey(current.key()) : null;
+        bytesRead += currentKey == null ? 0 : current.record().length;
+    }
+
+    private void nextVersion() {
+        versionKey = versions.next() ? HistoryKeys.userKeyOf(versions.key()) : null;
+        bytesRead += versionKey == null ? 0 : versions.record().length;
+    }
+}

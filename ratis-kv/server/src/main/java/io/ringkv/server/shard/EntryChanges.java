@@ -1,0 +1,150 @@
+package io.ringkv.server.shard;
+
+import io.ringkv.rpc.ChangeType;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import io.ringkv.server.shard.history.HistoryLog;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The records and the revision while an entry is applied. Every change of a record passes through it, and every change of
+ * a user's key also updates the expiry indexes and the history. Not thread-safe.
+ */
+public final class EntryChanges {
+    private final ShardState state;
+    private final RecordSource records;
+    private final HistoryLog history = new HistoryLog(this);
+    private ChangeSet changes = ChangeSet.EMPTY;
+    private long revision;
+
+    EntryChanges(ShardState state, RecordSource records) {
+        this.state = state;
+        this.records = records;
+    }
+
+    void begin() {
+        ShardMeta meta = state.meta();
+        changes = new ChangeSet();
+        revision = meta == null ? 0 : meta.revision();
+        history.beginEntry();
+    }
+
+    ChangeSet end() {
+        history.endEntry();
+        ShardMeta meta = state.meta();
+        if (meta != null && meta.revision() != revision) {
+            state.setMeta(meta.withRevision(revision));
+        }
+        ChangeSet finished = changes;
+        changes = ChangeSet.EMPTY;
+        return finished;
+    }
+
+    public ShardState state() {
+        return state;
+    }
+
+    /** The meta of a shard that has been created. Its revision is that of the previous entry. */
+    public ShardMeta meta() {
+        return Objects.requireNonNull(state.meta());
+    }
+
+    /** The shard time of the entry. */
+    public long now() {
+        return meta().shardTimeMillis();
+    }
+
+    public HistoryLog history() {
+        return history;
+    }
+
+    /** The revision after the operations so far. */
+    public long revision() {
+        return revision;
+    }
+
+    /** Returns a new revision, which the changes that follow get. */
+    public long consumeRevision() {
+        history.flush();
+        return ++revision;
+    }
+
+    /** Continues at a higher revision. The history before it is no longer available. */
+    public void skipTo(long higher) {
+        history.flush();
+        revision = Math.max(revision, higher);
+        history.dropAll();
+    }
+
+    /** The record of an internal key after the operations so far, or null. */
+    public byte @Nullable [] record(byte[] key) {
+        byte[] changed = changes.get(key);
+        if (changed == null) {
+            return records.get(key);
+        }
+        return ChangeSet.isTombstone(changed) ? null : changed;
+    }
+
+    /** Whether a transaction or a cut keeps a user's key from changing. */
+    public boolean isLocked(byte[] dataKey) {
+        return state.control().getPaused() || state.transactions().isLocked(dataKey);
+    }
+
+    /** Whether the shard's range has the token of a user's key. */
+    public boolean owns(byte[] dataKey) {
+        return meta().range().contains(InternalKey.tokenOf(dataKey));
+    }
+
+    /**
+     * Changes a user's key at the current revision.
+     *
+     * @param before the record as {@link #record} returns it
+     * @param after the new record or a tombstone
+     * @param expired whether a TTL or lease causes the deletion
+     */
+    public void changeKey(byte[] dataKey, byte @Nullable [] before, byte[] after, boolean expired) {
+        ChangeType type = ChangeType.CHANGE_TYPE_PUT;
+        if (ChangeSet.isTombstone(after)) {
+            if (before == null) {
+                return;
+            }
+            type = expired ? ChangeType.CHANGE_TYPE_EXPIRE : ChangeType.CHANGE_TYPE_DELETE;
+            state.noteDelete(revision);
+        }
+        ExpiryIndex.update(this, dataKey, before, after);
+        history.note(dataKey, before, type);
+        change(dataKey, before, after);
+    }
+
+    /** Sets or, with a tombstone, removes a record that is not a user's key. */
+    public void set(byte[] key, byte[] record) {
+        byte[] before = record(key);
+        if (before != null || !ChangeSet.isTombstone(record)) {
+            change(key, before, record);
+        }
+    }
+
+    public void remove(byte[] key) {
+        set(key, ChangeSet.tombstone());
+    }
+
+    /** Stores the control record. One without fields encodes as a tombstone. */
+    public void setControl(ControlRecord.Builder control) {
+        ControlRecord changed = control.build();
+        if (!changed.equals(state.control())) {
+            set(InternalKey.of(InternalKey.META, 0), changed.toByteArray());
+        }
+    }
+
+    /** Like {@link #set}, for a caller that knows the record before. */
+    public void change(byte[] key, byte @Nullable [] before, byte[] after) {
+        if (ChangeSet.isTombstone(after)) {
+            state.countRecord(key, before, null);
+            changes.remove(key);
+        } else {
+            state.countRecord(key, before, after);
+            changes.put(key, after);
+        }
+    }
+}

@@ -1,0 +1,23 @@
+package io.ringkv.server.shard;
+
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.txn.TransactionTable;
+
+/**
+ * What readers need to know about a shard's transactions, history and expiry, after one entry.
+ *
+ * @param control history, hold and lease floor
+ * @param counts the records that are not users' keys
+ * @param lastDeleteRevision no key was deleted after this revision. An upper bound that differs between replicas
+ * @param transactions a live view, which has at least the locks of this state
+ */
+public record ShardSummary(
+        ControlRecord control,
+        ShardState.InternalCounts counts,
+        long lastDeleteRevision,
+        TransactionTable transactions) {
+    /** The revision from which a shard at this revision has its history. */
+    public long historyFloor(ShardMeta meta) {
+        return control.getHistoryOn() ? control.getHistoryFloor() : meta.revision();
+    }
+}

@@ -1,0 +1,98 @@
+package io.ringkv.server.shard;
+
+import com.google.protobuf.MessageLite;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.TxnWrite;
+import io.ringkv.server.log.LogOperationType;
+import io.ringkv.server.log.MalformedBytesException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** The writes of a transaction on one shard. Staging evaluates them and changes nothing; applying cannot fail. */
+public final class StagedWrites {
+    private final EntryChanges changes;
+    private final Map<byte[], byte[]> staged = new TreeMap<>(Arrays::compareUnsigned);
+    private @Nullable OperationOutcome refusal;
+    private long number;
+
+    /**
+     * Evaluates the writes in order, for the next revision.
+     *
+     * @throws MalformedBytesException if one is incomplete
+     */
+    public StagedWrites(EntryChanges changes, List<TxnWrite> writes) {
+        this.changes = changes;
+        KeyCommand command = new KeyCommand();
+        KeyEvaluator evaluator = new KeyEvaluator();
+        for (int index = 0; index < writes.size() && refusal == null; index++) {
+            TxnWrite write = writes.get(index);
+            read(write.getItem(), command);
+            byte[] key = InternalKey.data(command.array(), command.keyOffset(), command.keyLength());
+            byte[] earlier = staged.get(key);
+            evaluator.evaluate(
+                    command,
+                    earlier == null ? changes.record(key) : ChangeSet.isTombstone(earlier) ? null : earlier,
+                    changes.revision() + 1);
+            byte[] after = evaluator.after();
+            number = evaluator.number();
+            if (evaluator.code() != ErrorCode.OK) {
+                refusal = new OperationOutcome(
+                        evaluator.code(), DataRecord.modRevisionOf(changes.record(key)), 0, index, null, 0, false);
+            } else if (after != null) {
+                staged.put(key, ChangeSet.isTombstone(after) ? after : withExpiry(after, write));
+            }
+        }
+    }
+
+    private static void read(BatchItem item, KeyCommand command) {
+        MessageLite operation = switch (item.getOperationCase()) {
+            case PUT -> item.getPut();
+            case DELETE -> item.getDelete();
+            case COMPARE_AND_SET -> item.getCompareAndSet();
+            case INCREMENT -> item.getIncrement();
+            case OPERATION_NOT_SET -> throw new MalformedBytesException("a write holds no operation");
+        };
+        byte[] body = operation.toByteArray();
+        // The fields of an item have the numbers of the operation types.
+        command.read(
+                Objects.requireNonNull(
+                        LogOperationType.ofNumber(item.getOperationCase().getNumber())),
+                body,
+                0,
+                body.length);
+    }
+
+    private byte[] withExpiry(byte[] record, TxnWrite write) {
+        if (write.hasTtlMillis() && write.getTtlMillis() > 0 && write.getTtlMillis() <= Limits.MAX_TTL_MILLIS) {
+            return DataRecord.parse(record).encodeExpiring(changes.now() + write.getTtlMillis());
+        }
+        if (write.getLease().size() == Limits.LEASE_ID_BYTES) {
+            return DataRecord.parse(record).encodeLeased(write.getLease());
+        }
+        if (write.hasTtlMillis() || write.hasLease()) {
+            throw new MalformedBytesException("a write has an invalid TTL or lease");
+        }
+        return record;
+    }
+
+    /** The outcome if a write's condition does not hold; otherwise null. */
+    public @Nullable OperationOutcome refusal() {
+        return refusal;
+    }
+
+    /** Applies the writes under one revision. Nothing may have consumed a revision since they were staged. */
+    public OperationOutcome apply() {
+        if (refusal != null) {
+            throw new IllegalStateException("Writes whose condition does not hold cannot be applied.");
+        }
+        long revision = staged.isEmpty() ? 0 : changes.consumeRevision();
+        staged.forEach((key, after) -> changes.changeKey(key, changes.record(key), after, false));
+        return OperationOutcome.ok(revision, number);
+    }
+}

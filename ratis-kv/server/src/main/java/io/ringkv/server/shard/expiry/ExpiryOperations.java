@@ -1,0 +1,140 @@
+package io.ringkv.server.shard.expiry;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.GrantOp;
+import io.ringkv.rpc.LeaseOp;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.proto.ExpireKeysOp;
+import io.ringkv.server.proto.LeaseRecord;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.OperationOutcome;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies GRANT, RENEW, REVOKE and EXPIRE_KEYS.
+ *
+ * <p>Invariants: a key or lease is deleted only if the deadline that it has <em>now</em> has passed, so a late proposal
+ * cannot expire what was renewed. An ended lease never returns, because its id contains the revision of its grant.
+ */
+public final class ExpiryOperations {
+    private final EntryChanges changes;
+
+    public ExpiryOperations(EntryChanges changes) {
+        this.changes = changes;
+    }
+
+    /** The internal key of a lease. */
+    public static byte[] keyOf(ByteString lease) {
+        return InternalKey.of(InternalKey.LEASE, 0, lease.toByteArray());
+    }
+
+    /** Whether a lease that still has its record was ended by a recovery with data loss, which may have lost its end. */
+    public static boolean isVoid(ByteString lease, ControlRecord control) {
+        return TxnMessages.revisionOf(lease) <= control.getLeaseFloor();
+    }
+
+    /** Ends all leases. Their records go at their deadlines. */
+    public void endAll() {
+        if (changes.state().internalCounts().leases() > 0) {
+            changes.setControl(changes.state().control().toBuilder().setLeaseFloor(changes.revision()));
+        }
+    }
+
+    public OperationOutcome grant(GrantOp operation) {
+        Token token = new Token(operation.getToken());
+        if (operation.getTtlMillis() < 1 || operation.getTtlMillis() > Limits.MAX_LEASE_MILLIS) {
+            return OperationOutcome.of(ErrorCode.TTL_INVALID);
+        }
+        if (!changes.meta().range().contains(token)) {
+            return OperationOutcome.of(ErrorCode.NOT_RESPONSIBLE);
+        }
+        if (changes.state().internalCounts().leases() >= Limits.MAX_LEASES) {
+            return OperationOutcome.of(ErrorCode.TOO_MANY_LEASES);
+        }
+        long revision = changes.consumeRevision();
+        LeaseRecord lease = LeaseRecord.newBuilder()
+                .setTtlMillis(operation.getTtlMillis())
+                .setDeadlineMillis(changes.now() + operation.getTtlMillis())
+                .build();
+        replace(keyOf(TxnMessages.leaseId(token, revision)), null, lease);
+        return OperationOutcome.ok(revision, 0);
+    }
+
+    /** Renews or revokes a lease. */
+    public OperationOutcome change(LeaseOp operation, boolean renew) {
+        ByteString id = operation.getLease();
+        if (id.size() != Limits.LEASE_ID_BYTES) {
+            return OperationOutcome.of(ErrorCode.INVALID_ARGUMENT);
+        }
+        if (!changes.meta().range().contains(TxnMessages.tokenOf(id))) {
+            return OperationOutcome.of(ErrorCode.NOT_RESPONSIBLE);
+        }
+        byte[] stored = changes.record(keyOf(id));
+        if (stored == null || isVoid(id, changes.state().control())) {
+            return OperationOutcome.of(ErrorCode.LEASE_ENDED);
+        }
+        LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), stored);
+        // Shard time never goes back, so neither does the deadline.
+        replace(
+                keyOf(id),
+                lease,
+                renew
+                        ? lease.toBuilder()
+                                .setDeadlineMillis(changes.now() + lease.getTtlMillis())
+                                .build()
+                        : null);
+        return OperationOutcome.ok(0, lease.getTtlMillis());
+    }
+
+    private void replace(byte[] key, @Nullable LeaseRecord before, @Nullable LeaseRecord after) {
+        changes.set(key, after == null ? ChangeSet.tombstone() : after.toByteArray());
+        ExpiryIndex.move(
+                changes,
+                before == null ? null : ExpiryIndex.byDeadline(before.getDeadlineMillis(), key),
+                after == null ? null : ExpiryIndex.byDeadline(after.getDeadlineMillis(), key));
+    }
+
+    /** Deletes those of the keys and leases that have expired. The reply's number counts them. */
+    public OperationOutcome expire(ExpireKeysOp operation) {
+        Set<ByteString> ended = Set.copyOf(operation.getEndedLeasesList());
+        long deleted = 0;
+        long revision = 0;
+        for (ByteString named : operation.getKeysList()) {
+            byte[] key = named.toByteArray();
+            byte[] stored = changes.record(key);
+            if (stored != null && key[0] == InternalKey.LEASE) {
+                LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), stored);
+                if (lease.getDeadlineMillis() < changes.now()) {
+                    replace(key, lease, null);
+                    deleted++;
+                }
+            } else if (stored != null
+                    && key[0] == InternalKey.DATA
+                    && mayExpire(key, DataRecord.parse(stored), ended)) {
+                revision = revision == 0 ? changes.consumeRevision() : revision;
+                changes.changeKey(key, stored, ChangeSet.tombstone(), true);
+                deleted++;
+            }
+        }
+        return OperationOutcome.ok(revision, deleted);
+    }
+
+    private boolean mayExpire(byte[] key, DataRecord record, Set<ByteString> ended) {
+        boolean isDue = record.expiresAt() != 0
+                ? record.expiresAt() < changes.now()
+                : !record.lease().isEmpty() && ended.contains(record.lease());
+        return isDue
+                && changes.owns(key)
+                && !changes.isLocked(key)
+                && !changes.history().isEntryFull();
+    }
+}

@@ -1,0 +1,5 @@
+/** TTLs and leases in a shard's state. Pure. See docs/leases.md. */
+@NullMarked
+package io.ringkv.server.shard.expiry;
+
+import org.jspecify.annotations.NullMarked;

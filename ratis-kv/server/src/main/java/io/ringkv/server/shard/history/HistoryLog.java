@@ -1,0 +1,259 @@
+package io.ringkv.server.shard.history;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.ChangeType;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.proto.ChangeRecord;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.proto.TrimOp;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.DataRecord;
+import io.ringkv.server.shard.EntryChanges;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.OperationOutcome;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Writes and trims a shard's history.
+ *
+ * <p>Invariant: while history is on, every revision above the floor has a change record, and every record that such a
+ * revision replaced is kept as an old version. The floor rises in the same entry that deletes them.
+ *
+ * <p>Each entry trims up to twice as many changes as it adds, so writes cannot outrun trimming. An idle shard needs TRIM.
+ */
+public final class HistoryLog {
+    static final long DEFAULT_KEEP_MILLIS = 10 * 60_000;
+    static final long RETAIN_MILLIS = 60 * 60_000;
+    static final long PIN_MILLIS = 10 * 60_000;
+    static final long BYTES_MAX = 64L << 20;
+    static final long PINNED_BYTES_MAX = 1L << 30;
+
+    /** An entry's changes are all on the heap, so it takes no further writes once it has moved this much into history. */
+    static final long ENTRY_BYTES_MAX = 16L << 20;
+
+    private static final int PINS_MAX = 64;
+    private static final int TRIM_CHANGES = 1_000;
+
+    private final EntryChanges changes;
+    private final ChangeRecord.Builder pending = ChangeRecord.newBuilder();
+
+    /** The last revision that has its change record. */
+    private long logged;
+
+    private long entryBytes;
+    private int entryChanges;
+
+    public HistoryLog(EntryChanges changes) {
+        this.changes = changes;
+    }
+
+    private ControlRecord control() {
+        return changes.state().control();
+    }
+
+    public void beginEntry() {
+        logged = changes.revision();
+        entryBytes = 0;
+        entryChanges = 0;
+    }
+
+    public void endEntry() {
+        flush();
+        if (entryChanges > 0) {
+            trim(2 * entryChanges, false);
+        }
+    }
+
+    /** Whether further writes must wait for another entry. */
+    public boolean isEntryFull() {
+        return entryBytes >= ENTRY_BYTES_MAX;
+    }
+
+    /** Records a change at the current revision. */
+    public void note(byte[] dataKey, byte @Nullable [] before, ChangeType type) {
+        if (!control().getHistoryOn()) {
+            return;
+        }
+        if (entryBytes > BYTES_MAX) {
+            // One operation has replaced more than the history can hold.
+            raiseFloor();
+            return;
+        }
+        byte[] key = InternalKey.userKey(dataKey);
+        long replaced = DataRecord.modRevisionOf(before);
+        pending.addItemsBuilder()
+                .setKey(UnsafeByteOperations.unsafeWrap(key))
+                .setType(type)
+                .setReplacedRevision(replaced);
+        if (before != null) {
+            changes.change(
+                    HistoryKeys.version(key, replaced),
+                    null,
+                    new OldVersion(changes.revision(), type, before).encode());
+            entryBytes += before.length;
+        }
+    }
+
+    /** Writes the change record of the current revision, even if no key has changed. */
+    public void flush() {
+        long revision = changes.revision();
+        if (control().getHistoryOn() && revision > logged) {
+            entryChanges += Math.max(1, pending.getItemsCount());
+            changes.change(
+                    HistoryKeys.change(logged + 1),
+                    null,
+                    pending.setRevision(revision)
+                            .setTimeMillis(changes.now())
+                            .build()
+                            .toByteArray());
+            pending.clear();
+        }
+        logged = revision;
+    }
+
+    /** Makes everything up to the current revision unavailable. It is deleted bit by bit. */
+    public void dropAll() {
+        flush();
+        if (control().getHistoryOn()) {
+            raiseFloor();
+        }
+    }
+
+    private void raiseFloor() {
+        changes.setControl(
+                control().toBuilder().setHistoryFloor(changes.revision()).clearPins());
+    }
+
+    public OperationOutcome retain(RetainOp operation) {
+        if (operation.hasRange()
+                && !changes.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
+            return OperationOutcome.of(ErrorCode.RANGE_CHANGED);
+        }
+        if (operation.getPin() != 0) {
+            if (control().getPinsList().stream().noneMatch(pin -> pin.getRevision() == operation.getPin())) {
+                return OperationOutcome.of(ErrorCode.HISTORY_GONE);
+            }
+            pin(operation.getPin());
+        }
+        if (operation.getUnpin() != 0) {
+            unpin(operation.getUnpin());
+        } else if (operation.hasSettings()) {
+            changes.setControl((operation.getSettings().getAlways() ? turnedOn() : control().toBuilder())
+                    .setHistorySettings(operation.getSettings()));
+        } else {
+            changes.setControl(turnedOn().setHistoryUntilMillis(changes.now() + RETAIN_MILLIS));
+        }
+        return OperationOutcome.ok(changes.revision(), 0);
+    }
+
+    private ControlRecord.Builder turnedOn() {
+        flush();
+        return control().getHistoryOn()
+                ? control().toBuilder()
+                : control().toBuilder()
+                        .setHistoryOn(true)
+                        .setHistoryFloor(logged)
+                        .setHistoryTrimmed(logged);
+    }
+
+    /** Keeps the state at a revision readable. At the limit, the pin that was renewed least recently lapses. */
+    void pin(long revision) {
+        unpin(revision);
+        ControlRecord.Builder control = turnedOn();
+        if (control.getPinsCount() == PINS_MAX) {
+            control.removePins(0);
+        }
+        changes.setControl(control.addPins(
+                ControlRecord.Pin.newBuilder().setRevision(revision).setUntilMillis(changes.now() + PIN_MILLIS)));
+    }
+
+    private void unpin(long revision) {
+        keepPins(pin -> pin.getRevision() != revision);
+    }
+
+    private void keepPins(Predicate<ControlRecord.Pin> kept) {
+        if (control().getPinsCount() > 0) {
+            changes.setControl(control().toBuilder()
+                    .clearPins()
+                    .addAllPins(control().getPinsList().stream().filter(kept).toList()));
+        }
+    }
+
+    /** Applies TRIM. The reply's number is 1 if more may be due. */
+    public OperationOutcome trim(TrimOp operation) {
+        flush();
+        return OperationOutcome.ok(0, control().getHistoryOn() && trim(TRIM_CHANGES, operation.getAll()) ? 1 : 0);
+    }
+
+    private boolean trim(int changesMax, boolean all) {
+        long now = changes.now();
+        keepPins(pin -> !all && pin.getUntilMillis() >= now && bytes() <= PINNED_BYTES_MAX);
+        ControlRecord control = control();
+        long trimmed = control.getHistoryTrimmed();
+        int left = changesMax;
+        while (left > 0 && trimmed < logged) {
+            byte[] key = HistoryKeys.change(trimmed + 1);
+            byte[] stored = Objects.requireNonNull(changes.record(key));
+            ChangeRecord oldest = Protobuf.stored(ChangeRecord.parser(), stored);
+            if (!all && !isDue(control, bytes(), oldest, now)) {
+                break;
+            }
+            for (ChangeRecord.Item item : oldest.getItemsList()) {
+                if (item.getReplacedRevision() != 0) {
+                    changes.remove(HistoryKeys.version(item.getKey().toByteArray(), item.getReplacedRevision()));
+                }
+            }
+            changes.change(key, stored, ChangeSet.tombstone());
+            trimmed = oldest.getRevision();
+            left -= Math.max(1, oldest.getItemsCount());
+        }
+        if (trimmed == logged && hasLapsed(control, now)) {
+            changes.setControl(control.toBuilder()
+                    .clearHistoryOn()
+                    .clearHistoryFloor()
+                    .clearHistoryTrimmed()
+                    .clearHistoryUntilMillis());
+        } else if (trimmed > control.getHistoryTrimmed()) {
+            changes.setControl(control.toBuilder()
+                    .setHistoryTrimmed(trimmed)
+                    .setHistoryFloor(Math.max(trimmed, control.getHistoryFloor())));
+        }
+        return left <= 0;
+    }
+
+    private long bytes() {
+        return changes.state().internalCounts().historyBytes();
+    }
+
+    /**
+     * Whether a TRIM at this shard time would change something.
+     *
+     * @param oldest the oldest change record; null if there is none
+     */
+    public static boolean needsTrim(ControlRecord control, long bytes, @Nullable ChangeRecord oldest, long now) {
+        return control.getPinsList().stream().anyMatch(pin -> pin.getUntilMillis() < now)
+                || (oldest == null ? hasLapsed(control, now) : isDue(control, bytes, oldest, now));
+    }
+
+    private static boolean isDue(ControlRecord control, long bytes, ChangeRecord oldest, long now) {
+        if (oldest.getRevision() <= control.getHistoryFloor()) {
+            return true;
+        }
+        long keep = control.getHistorySettings().getKeepMillis();
+        boolean isOld = now - oldest.getTimeMillis() > (keep == 0 ? DEFAULT_KEEP_MILLIS : keep);
+        return (isOld || bytes > BYTES_MAX || hasLapsed(control, now))
+                && control.getPinsList().stream().allMatch(pin -> oldest.getRevision() <= pin.getRevision());
+    }
+
+    /** Whether nothing asks for history any more. */
+    private static boolean hasLapsed(ControlRecord control, long now) {
+        return !control.getHistorySettings().getAlways()
+                && control.getPinsCount() == 0
+                && now >= control.getHistoryUntilMillis();
+    }
+}
