@@ -70,7 +70,7 @@ function showFailure(error) {
         cluster && html("span", { "aria-hidden": "true" }, `The page shows the cluster as it was ${age(Date.now() - updatedMillis)} ago.`),
         html("span", {}, "Retrying."),
         others.length > 0 && html("span", {}, "Other consoles:"),
-        ...others.map(server => html("a", { href: `${window.location.protocol}//${server.httpAddress}/` }, server.label)));
+        ...others.map(server => html("a", { href: `${location.protocol}//${server.httpAddress}/` }, server.label)));
     renderCharts(undefined, []);
 }
 

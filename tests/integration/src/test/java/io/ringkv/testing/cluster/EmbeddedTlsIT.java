@@ -9,14 +9,19 @@ import org.junit.jupiter.api.Test;
 final class EmbeddedTlsIT {
     @Test
     void keepsALargeValueWhenItsLeaderIsCutOff() {
-try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3).withManagers(1).withShards(1).withTls(true))) {
-RingKvClient client = cluster.client();
-        Bytes key = Bytes.utf8("key");
-        Bytes value = Bytes.utf8("v".repeat(500_000));
-        client.blocking().put(key, value, LongTimeouts.WRITE);
+        try (EmbeddedCluster cluster = EmbeddedCluster.start(EmbeddedClusterOptions.ofServers(3)
+                .withManagers(1)
+                .withShards(1)
+                .withTls(true))) {
+            RingKvClient client = cluster.client();
+            Bytes key = Bytes.utf8("key");
+            Bytes value = Bytes.utf8("v".repeat(500_000));
+            client.blocking().put(key, value, LongTimeouts.WRITE);
 
-        cluster.partition(cluster.leaderOf(key));
+            cluster.partition(cluster.leaderOf(key));
 
-        assertThat(client.blocking().get(key, LongTimeouts.READ).value()).contains(value);
-        assertThat(cluster.clientOptions().build().tls()).isPresent();
-}}}
+            assertThat(client.blocking().get(key, LongTimeouts.READ).value()).contains(value);
+            assertThat(cluster.clientOptions().build().tls()).isPresent();
+        }
+    }
+}

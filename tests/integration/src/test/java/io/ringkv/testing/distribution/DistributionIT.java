@@ -93,9 +93,11 @@ final class DistributionIT {
             libraries = files.map(file -> file.getFileName().toString()).toList();
         }
 
-        assertThat(libraries.stream().map(name -> name.replaceFirst("-\\d.*", "")))
+        // A native library has one jar for each platform.
+        assertThat(libraries.stream().map(name -> name.replaceFirst("-\\d.*?(-(linux|osx|windows)-.*)?$", "$1")))
                 .doesNotHaveDuplicates();
         assertThat(libraries).noneMatch(name -> name.startsWith("junit") || name.startsWith("assertj"));
+        assertThat(libraries).as("Bouncy Castle is only in lib/tls").noneMatch(name -> name.startsWith("bc"));
         assertThat(HOME.resolve("conf/logback.xml")).exists();
         assertThat(HOME.resolve("LICENSE")).exists();
     }
