@@ -31,6 +31,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     private final ClusterId cluster;
     private final List<WatchedRange> ranges = new ArrayList<>();
     private final CompletableFuture<Watch> started = new ClientFuture<>();
+    private final Events events = new Events();
     private final long startDeadlineNanos;
     private volatile boolean closed;
 
@@ -78,10 +79,10 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         return batch;
     }
 
-    /** Returns a blocking iterator. It ends after {@link WatchEvent.HistoryGone}, or when the watch is closed. */
+    /** Returns the blocking iterator, always the same one. It ends after {@link WatchEvent.HistoryGone}, or when the watch is closed. */
     @Override
     public Iterator<WatchEvent> iterator() {
-        return new Events();
+        return events;
     }
 
     /** Ends the watch. */
@@ -137,22 +138,22 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
             return;
         }
         pending = null;
-        List<WatchEvent> events = new ArrayList<>();
+        List<WatchEvent> due = new ArrayList<>();
         Map<TokenRange, Long> revisions = new HashMap<>();
-        ranges.forEach(range -> range.handOver(events, revisions));
+        ranges.forEach(range -> range.handOver(due, revisions));
         Optional<WatchEvent.HistoryGone> gone =
                 ranges.stream().flatMap(range -> range.gone().stream()).findFirst();
         if (gone.isPresent()) {
-            events.add(gone.get());
+            due.add(gone.get());
             failure = new RingKvException(
                     ErrorCode.HISTORY_GONE,
                     "The watch has missed changes of the tokens " + gone.get().range());
         } else if (listing && isListed()) {
             listing = false;
-            events.add(new WatchEvent.Synced());
+            due.add(new WatchEvent.Synced());
         }
         Optional<WatchCursor> cursor = listing ? Optional.empty() : Optional.of(new WatchCursor(cluster, revisions));
-        batch.complete(new WatchBatch(events, cursor, ranges.stream().allMatch(WatchedRange::isConnected)));
+        batch.complete(new WatchBatch(due, cursor, ranges.stream().allMatch(WatchedRange::isConnected)));
     }
 
     private void end(Throwable reason) {
