@@ -176,7 +176,7 @@ class WatchIT {
                 WatchRequest.key(key)
                         .withCursor(WatchCursor.after(client.shardMap().cluster(), key, first)))) {
             assertThat(take(late.iterator(), 1)).containsExactly("HistoryGone");
-assertThat(late.iterator().hasNext()).isFalse();
+            assertThat(late.iterator().hasNext()).isFalse();
             assertThatThrownBy(() -> late.next().join()).hasMessageContaining("HISTORY_GONE");
         }
     }
