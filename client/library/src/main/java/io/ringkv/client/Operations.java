@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.Sha256;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
@@ -22,8 +23,6 @@ import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 
@@ -92,12 +91,7 @@ final class Operations {
 
     /** Wraps a write. The field that holds it has the number of its type. */
     static ByteString idempotent(Bytes key, OperationType type, ByteString body) {
-        byte[] digest;
-        try {
-            digest = MessageDigest.getInstance("SHA-256").digest(key.array());
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        byte[] digest = Sha256.of(key.array());
         return IdempotentOp.newBuilder()
                 .setKeyDigest(ByteString.copyFrom(digest, 0, Limits.IDEMPOTENCY_DIGEST_BYTES))
                 .setUnknownFields(field(type, body))

@@ -2,6 +2,7 @@ package io.ringkv.manager.log;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.ringkv.common.Sha256;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -14,8 +15,6 @@ import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -85,12 +84,8 @@ public final class SnapshotCodec {
 
     /** The digest that managers compare: 16 bytes of the SHA-256 of the state's snapshot at term 0 and index 0. */
     public static ByteString digest(ClusterState state) {
-        try {
-            byte[] hash = MessageDigest.getInstance("SHA-256").digest(encode(new StateSnapshot(0, 0, state)));
-            return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
-        }
+        byte[] hash = Sha256.of(encode(new StateSnapshot(0, 0, state)));
+        return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
     }
 
     private static byte[] body(byte[] bytes) {

@@ -1,9 +1,9 @@
 package io.ringkv.cli.transfer;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.common.Sha256;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /**
  * Count and digest of a set of keys and values, independent of their order.
@@ -19,11 +19,7 @@ final class DataDigest {
     private long count;
 
     DataDigest() {
-        try {
-            this.sha256 = MessageDigest.getInstance("SHA-256");
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
-        }
+        this.sha256 = Sha256.newDigest();
     }
 
     void add(TransferRecord record) {

@@ -12,6 +12,7 @@ import io.ringkv.client.ScanCursor;
 import io.ringkv.client.ScanPage;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -19,8 +20,6 @@ import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
 import io.ringkv.rpc.ClusterStatus;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -161,12 +160,7 @@ public final class Store {
 
     /** The first 8 bytes of the SHA-256. */
     public static long hash(byte[] bytes) {
-        try {
-            return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(bytes))
-                    .getLong();
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JDK has SHA-256", e);
-        }
+        return ByteBuffer.wrap(Sha256.of(bytes)).getLong();
     }
 
     /**
