@@ -1,5 +1,8 @@
 package io.ringkv.raft.workaround;
 
+import static io.ringkv.raft.workaround.RatisInternals.field;
+import static io.ringkv.raft.workaround.RatisInternals.method;
+
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
@@ -119,25 +122,5 @@ public final class CachedSegments {
             }
         }
         return deleted[0];
-    }
-
-    private static Field field(Class<?> owner, String name) {
-        try {
-            Field field = owner.getDeclaredField(name);
-            field.setAccessible(true);
-            return field;
-        } catch (NoSuchFieldException e) {
-            throw new LinkageError("Ratis has no field " + owner.getSimpleName() + "." + name, e);
-        }
-    }
-
-    private static Method method(Class<?> owner, String name, Class<?>... parameters) {
-        try {
-            Method method = owner.getDeclaredMethod(name, parameters);
-            method.setAccessible(true);
-            return method;
-        } catch (NoSuchMethodException e) {
-            throw new LinkageError("Ratis has no method " + owner.getSimpleName() + "." + name, e);
-        }
     }
 }

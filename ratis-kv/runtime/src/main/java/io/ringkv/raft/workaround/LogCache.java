@@ -2,7 +2,6 @@ package io.ringkv.raft.workaround;
 
 import io.ringkv.raft.storage.GroupDirectory;
 import java.io.IOException;
-import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Callable;
@@ -87,7 +86,7 @@ public final class LogCache {
                 end = closedEnds.remove();
             }
             known.updateToMax(end, change -> {});
-        } catch (Exception e) {
+        } catch (Exception | LinkageError e) {
             closedEnds.clear();
             LOG.warn("event=log-stays-in-memory index={}", index, e);
         }
@@ -116,9 +115,7 @@ public final class LogCache {
     }
 
     private static Object valueOf(Object owner, String name) throws ReflectiveOperationException {
-        Field field = owner.getClass().getDeclaredField(name);
-        field.setAccessible(true);
-        return field.get(owner);
+        return RatisInternals.field(owner.getClass(), name).get(owner);
     }
 
     /**

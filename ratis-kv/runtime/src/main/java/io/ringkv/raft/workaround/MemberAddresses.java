@@ -55,9 +55,8 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
     @SuppressWarnings("unchecked") // the type of the field
     public void install(RaftServerRpc rpc) {
         PeerProxyMap<?> proxies = ((GrpcServicesImpl) rpc).getProxies();
+        Field field = RatisInternals.field(PeerProxyMap.class, "createProxy");
         try {
-            Field field = PeerProxyMap.class.getDeclaredField("createProxy");
-            field.setAccessible(true);
             var standard = (CheckedFunction<RaftPeer, Object, IOException>) field.get(proxies);
             CheckedFunction<RaftPeer, Object, IOException> resolving = peer -> standard.apply(
                     RaftPeer.newBuilder(peer).setAddress(targetOf(peer)).build());

@@ -31,11 +31,9 @@ public final class TruncatedConfigurations {
     }
 
     private static void adopt(RaftServer.Division division, RaftConfiguration configuration) {
+        Method getState = RatisInternals.method(division.getClass(), "getState");
+        Method setRaftConf = RatisInternals.method(getState.getReturnType(), "setRaftConf", RaftConfiguration.class);
         try {
-            Method getState = division.getClass().getDeclaredMethod("getState");
-            getState.setAccessible(true);
-            Method setRaftConf = getState.getReturnType().getDeclaredMethod("setRaftConf", RaftConfiguration.class);
-            setRaftConf.setAccessible(true);
             setRaftConf.invoke(getState.invoke(division), configuration);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("this version of Ratis keeps its configurations differently", e);
