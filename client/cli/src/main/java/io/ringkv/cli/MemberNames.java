@@ -16,6 +16,7 @@ import java.net.UnknownHostException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -35,7 +36,11 @@ public final class MemberNames {
     /** The {@code paramLabel} of an argument that names a manager. */
     public static final String MANAGER = "MANAGER";
 
-    private record Member(String label, String id, boolean removed, List<HostPort> addresses) {}
+    private record Member(String label, String id, boolean removed, List<HostPort> addresses) {
+        boolean isPresentAs(String name) {
+            return !removed && (label.equals(name) || id.equals(name));
+        }
+    }
 
     private MemberNames() {}
 
@@ -43,10 +48,26 @@ public final class MemberNames {
         for (ArgSpec argument : command.args()) {
             boolean isServer = argument.paramLabel().equals(SERVER);
             Object value = isServer || argument.paramLabel().equals(MANAGER) ? argument.getValue() : null;
-            if (value instanceof String name && (name.contains(":") || name.contains("."))) {
+            if (value instanceof String name && mayBeAddress(name)) {
                 argument.setValue(resolve(name, isServer ? servers(status.get()) : managers(status.get())));
             }
         }
+    }
+
+    /**
+     * Finds a server that has not been removed by its label, id or address.
+     *
+     * @throws RingKvException if the address is malformed, or several servers have it
+     */
+    public static Optional<ServerStatus> findServer(String name, ClusterStatus status) {
+        String wanted = mayBeAddress(name) ? resolve(name, servers(status)) : name;
+        return status.getServersList().stream()
+                .filter(server -> member(server.getServer()).isPresentAs(wanted))
+                .findFirst();
+    }
+
+    private static boolean mayBeAddress(String name) {
+        return name.contains(":") || name.contains(".");
     }
 
     /** Leaves it to the command to report a name that matches nothing. */

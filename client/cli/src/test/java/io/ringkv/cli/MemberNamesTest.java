@@ -9,6 +9,7 @@ import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -58,6 +59,16 @@ final class MemberNamesTest {
         CommandRun.of(client, "server", "remove", "127.0.0.6:7460");
 
         assertThat(client.changes.get(0).getRemoveServer().getServer()).isEqualTo(new ServerId(6).toString());
+    }
+
+    @Test
+    void findsOnlyAServerThatIsNotRemoved() {
+        for (String name : List.of("s1", "localhost:7400", new ServerId(1).toString())) {
+            assertThat(MemberNames.findServer(name, client.status)).contains(client.status.getServers(0));
+        }
+        for (String name : List.of("old", "127.0.0.6:7460", "127.0.0.1:8400", "s9")) {
+            assertThat(MemberNames.findServer(name, client.status)).isEmpty();
+        }
     }
 
     @Test

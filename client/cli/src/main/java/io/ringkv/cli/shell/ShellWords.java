@@ -2,6 +2,7 @@ package io.ringkv.cli.shell;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.ringkv.cli.MemberNames;
 import io.ringkv.cli.status.ProcessProbe;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.wiring.ClientTls;
@@ -10,15 +11,12 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ServerRecord;
-import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.function.Predicate;
 import org.slf4j.LoggerFactory;
 
 /** The commands that exist only in the shell. Used by one thread at a time. */
@@ -141,23 +139,11 @@ final class ShellWords {
         return 0;
     }
 
-    /** Finds a server by label, id or address. Of several that have used an address, prefers one that is not DOWN. */
+    /** Finds a server by label, id or address. Of several that have used an address, prefers the one that answers. */
     private Optional<ServerStatus> find(String name) {
-        HostPort address = HostPort.parseOrNull(name);
-        Optional<ServerRecord> running = identify(name);
-        Predicate<ServerRecord> matches = server -> {
-            if (address == null) {
-                return server.getLabel().equals(name) || idOf(server).equals(name);
-            }
-            return running.isPresent()
-                    ? running.get().getServerId() == server.getServerId()
-                    : HostPort.parse(server.getClientAddress()).resolve().equals(address.resolve());
-        };
+        String wanted = identify(name).map(ShellWords::idOf).orElse(name);
         ReadOptions options = ReadOptions.defaults().withTimeout(connection.timeout());
-        return connection.client().blocking().status(options).getServersList().stream()
-                .filter(server -> server.getServer().getState() != ServerState.SERVER_STATE_REMOVED)
-                .filter(server -> matches.test(server.getServer()))
-                .min(Comparator.comparing(server -> server.getServer().getState() == ServerState.SERVER_STATE_DOWN));
+        return MemberNames.findServer(wanted, connection.client().blocking().status(options));
     }
 
     /** The server that answers at an address, which need not be the one that it advertises. */
