@@ -499,6 +499,8 @@
               <!-- Named one by one, so that a newer JDK adds no warning that -Werror turns into a broken build. -->
               <arg>-Xlint:auxiliaryclass,cast,dep-ann,deprecation,divzero,empty,fallthrough,finally,overloads,overrides,preview,rawtypes,removal,static,strictfp,synchronization,text-blocks,unchecked,varargs</arg>
               <arg>-Werror</arg>
+              <!-- With invokedynamic, each new shape of a concatenation generates classes, which slows down every start. -->
+              <arg>-XDstringConcat=inline</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -746,6 +748,33 @@
       </activation>
       <build>
         <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-antrun-plugin</artifactId>
+            <executions>
+              <!-- protoc never deletes the source of a removed message, so any change makes it start from scratch. -->
+              <execution>
+                <id>delete-outdated-protocol</id>
+                <goals>
+                  <goal>run</goal>
+                </goals>
+                <phase>initialize</phase>
+                <configuration>
+                  <target>
+                    <dependset>
+                      <sources>
+                        <fileset dir="${project.basedir}/src/main/proto" />
+                        <dirset dir="${project.basedir}/src/main/proto" />
+                      </sources>
+                      <targets>
+                        <fileset dir="${project.build.directory}" erroronmissingdir="false" includes="generated-sources/protobuf/** protobuf-maven-plugin/**/incremental-build-cache/**" />
+                      </targets>
+                    </dependset>
+                  </target>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>io.github.ascopes</groupId>
             <artifactId>protobuf-maven-plugin</artifactId>
