@@ -1,29 +1,62 @@
 # Starts JVMs from a class data sharing archive, which shortens the start of every process; see
-# docs/cli.md#start-up-time. Source this file after toolchain_for_running and container.sh.
+# docs/cli.md#start-up-time. Source this file after toolchain_for_running, container.sh and jit.sh.
 # shellcheck shell=bash
+# shellcheck disable=SC2034 # the launcher uses CLASS_PATH
+# shellcheck disable=SC2030,SC2031 # the functions that use jvm and new run in the subshell that sets them
 
-# Sets CLASS_DATA to the JVM options that use this distribution's archive for this Java, if there is one. The JVM
-# verifies the archive and ignores one that does not match. Its warnings are silenced or sent to standard error, because
-# standard output is for data.
-class_data() { # distribution, yes to make an archive that is missing or out of date
-  local directory archive
-  CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds=off,cds+dynamic=off:stderr')
-  [ "${RINGKV_CLASS_DATA:-}" != off ] || return 0
+# Sets `directory` to the place of this distribution's archives; fails if it has none.
+class_data_directory() { # distribution
+  [ "${RINGKV_CLASS_DATA:-}" != off ] || return 1
   if [ -f "$1/.built" ]; then
-    directory=$1/cds # a build of the source tree, whose archive is deleted with it
-  elif [ -n "${XDG_CACHE_HOME:-${HOME:-}}" ]; then
-    directory=${XDG_CACHE_HOME:-$HOME/.cache}/ringkv/cds/${1//\//_}
+    directory=$1/cds # a build of the source tree, whose archives are deleted with it
   else
-    return 0
+    [ -n "${XDG_CACHE_HOME:-${HOME:-}}" ] && directory=${XDG_CACHE_HOME:-$HOME/.cache}/ringkv/cds/${1//\//_}
   fi
+}
+
+# Creates that directory; fails unless it belongs to this user.
+class_data_own_directory() { # distribution, directory
+  mkdir -p "$2" 2>/dev/null && [ -w "$2" ] && [ -O "$2" ] || return 1
+  [ -f "$1/.built" ] || class_data_forget_old "$1" "$2" 2>/dev/null || true
+}
+
+# Sets CLASS_PATH, and CLASS_DATA to the JVM options that use this distribution's archive for this Java, if there is
+# one. The JVM verifies the archive and ignores one that does not match. Its warnings are silenced or sent to standard
+# error, because standard output is for data.
+class_data() { # distribution, yes to make archives that are missing or out of date, yes for a short client command
+  local directory archive client_path
+  CLASS_DATA=(-Xlog:disable '-Xlog:all=warning,cds=off,cds+dynamic=off:stderr')
+  CLASS_PATH="$1/lib/*"
+  class_data_directory "$1" || return 0
   archive=$directory/${JAVA//\//_}-${JAVA_VERSION_TEXT:-unknown}.jsa
   if [ "$2" = yes ] && ! class_data_tried "$1" "$archive"; then
     class_data_make "$1" "$archive" || true
   fi
-  # The archive is code, so one of another user is not used. One that an upgrade has outdated is slower than none.
-  if [ -O "$archive" ] && ! [ "$1/lib" -nt "$archive" ]; then
-    CLASS_DATA+=(-Xshare:auto "-XX:SharedArchiveFile=$archive")
+  if [ "$3" = yes ] && class_data_usable "$1" "$archive.client"; then
+    class_data_client_path "$1" 2>/dev/null # bash complains when it returns to a missing locale
+    CLASS_PATH=$client_path archive=$archive.client
+    # The archive spares the JVM the verification of all classes but Picocli's, which are of an old version.
+    CLASS_DATA+=(-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote "-Dringkv.preload.classes=$archive.classes")
   fi
+  ! class_data_usable "$1" "$archive" || CLASS_DATA+=(-Xshare:auto "-XX:SharedArchiveFile=$archive")
+}
+
+# An archive is code, so one of another user is not used. One that an upgrade has outdated is slower than none.
+class_data_usable() { [ -O "$2" ] && ! [ "$1/lib" -nt "$2" ]; } # distribution, archive
+
+# Sets `client_path` to the class path of short commands. It leaves out what they never load, because the JVM reads
+# the index of every jar at each start.
+class_data_client_path() { # distribution
+  local jar LC_ALL=C # the same order in every locale
+  client_path=''
+  for jar in "$1"/lib/*.jar; do
+    case "${jar##*/}" in
+      ringkv-cli-* | ringkv-client-*) ;;
+      ringkv-* | ratis-* | mapdb-* | eclipse-collections-* | kotlin-* | elsa-* | *prometheus-*) continue ;;
+      logback-* | proto-google-common-protos-* | *annotations-* | jsr305-* | listenablefuture-*) continue ;;
+    esac
+    client_path+=${client_path:+:}$jar
+  done
 }
 
 # Whether the archive was made, or failed, since the libraries were installed. Packages and tar preserve the time of
@@ -43,38 +76,65 @@ class_data_is_welcome() { # command
   [ -t 2 ] && find_memory_limit && [ "${memory_limit:-4096}" -ge 4096 ]
 }
 
-# Lists the classes that a small cluster and some commands load, and archives them. Unlike an archive written at exit,
-# this one can hold Picocli, whose class files are of an old version. A failure is not fatal.
+# Makes two archives: of the classes that a small cluster and some commands load, and of those that short client
+# commands load. A failure is not fatal.
 class_data_make() { # distribution, archive
   local directory=${2%/*}
-  mkdir -p "$directory" 2>/dev/null && [ -w "$directory" ] && [ -O "$directory" ] || return 0
+  class_data_own_directory "$1" "$directory" || return 0
   (
     # A second process that gets here at the same time starts without the archive.
     ! can_lock || lock_descriptor -n 7 || exit 0
     ! class_data_tried "$1" "$2" || exit 0
     toolchain_say "creating the class data archive for faster startup (once) ..."
-    [ -f "$1/.built" ] || class_data_forget_old "$1" "$directory"
     unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
     unset RINGKV_ENDPOINTS RINGKV_PROFILE XDG_CONFIG_HOME HOME # nor may the user's profile
-    jvm=("$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Xmx512m -cp "$1/lib/*")
+    unset RINGKV_IN_TERMINAL RINGKV_OUT_TERMINAL RINGKV_ERR_TERMINAL
+    jvm=("$JAVA" -XX:TieredStopAtLevel=1 -Xmx512m "-Dlogback.configurationFile=$1/conf/logback-client.xml"
+      "-Djava.util.logging.config.file=$1/conf/logging-client.properties")
     ! command -v timeout >/dev/null 2>&1 || jvm=(timeout --foreground 120 "${jvm[@]}")
-    # Left over from an interrupted attempt.
-    rm -f "$2".[0-9]*
+    rm -f "$2".[0-9]* "$2.client" # left over from an interrupted attempt, or from before an upgrade
     new=$2.$$ result=''
-    commands='help; put a 1; get a -o json; mget a b; incr n; cas b 1 --if-absent; scan; get a --consistency stale; del a; status'
+    class_data_client_path "$1" 2>/dev/null
     {
-      "${jvm[@]}" "-XX:DumpLoadedClassList=$new.loaded" \
-        "-Dlogback.configurationFile=$1/conf/logback-client.xml" \
-        "-Djava.util.logging.config.file=$1/conf/logging-client.properties" io.ringkv.cli.Main \
-        dev --managers 1 --servers 2 --shards 1 --exec "$commands" || result=incomplete
-      # Archiving a lambda links the classes that it refers to, and an old class that is linked is left out.
-      awk '!($1 == "@lambda-proxy" && ($4 ~ /[)]Lpicocli/ || $7 ~ /^picocli/))' "$new.loaded" >"$new.classes" \
-        && "${jvm[@]}" -Xshare:dump "-XX:SharedClassListFile=$new.classes" "-XX:SharedArchiveFile=$new" \
-        && mv -f "$new" "$2"
-    } >"$directory/log" 2>&1 </dev/null 7>&- || true
+      mkfifo "$new.input" \
+        && "${jvm[@]}" -XX:+UseSerialGC -cp "$1/lib/*" "-XX:DumpLoadedClassList=$new.all" io.ringkv.cli.Main \
+          dev --managers 1 --servers 2 --shards 1 <"$new.input" 2>&1 | class_data_exercise "$new" || result=incomplete
+      class_data_dump "$2" "$1/lib/*" -XX:+UseSerialGC "$new.all" || true
+      awk '!/^@|Proxy[0-9]/ { gsub("/", ".", $1); print $1 }' "$new.client-get" >"$2.client.classes" || true
+      class_data_dump "$2.client" "$client_path" -XX:+UseG1GC "$new".client-* || true
+    } >"$directory/log" 2>&1 </dev/null 7>&-
     rm -f "$new" "$new".*
     printf %s "$result" >"$2.tried"
   ) 7>"$directory/lock"
+}
+
+# Reads the output of `dev`. Once the cluster is ready, runs commands in JVMs of their own, and then at its prompt.
+class_data_exercise() { # prefix of the temporary files
+  local line command status=0
+  exec 6>"$1.input"
+  while IFS= read -r line; do
+    echo "$line"
+    [[ $line == *'export RINGKV_ENDPOINTS='* ]] || continue
+    for command in 'put k 1' 'get k' status; do
+      # shellcheck disable=SC2086
+      "${jvm[@]}" -cp "$client_path" "-XX:DumpLoadedClassList=$1.client-${command%% *}" "${SHORT_COMMAND_PROPERTIES[@]}" \
+        -Dringkv.preload=true -Dio.netty.jfr.enabled=false -Dslf4j.provider=org.slf4j.helpers.NOP_FallbackServiceProvider \
+        io.ringkv.cli.Main $command --endpoints "${line#*=}" --timeout 30s </dev/null 6>&- || status=1
+    done
+    printf '%s\n' help 'put a 1' 'get a -o json' 'mget a b' 'incr n' 'cas b 1 --if-absent' scan \
+      'get a --consistency stale' 'del a' status >&6
+    exec 6>&-
+  done
+  return "$status"
+}
+
+# Unlike an archive written at exit, one made from lists can hold Picocli, whose class files are of an old version.
+class_data_dump() { # archive, class path, collector, lists of classes
+  # Archiving a lambda links the classes that it refers to, and an old class that is linked is left out.
+  awk '$1 == "@lambda-proxy" && ($4 ~ /[)]Lpicocli/ || $7 ~ /^picocli/) || / source: / { next }
+    { sub(/ id: [0-9]+$/, "") } !seen[$0]++' "${@:4}" >"$new.classes" \
+    && "${jvm[@]}" "$3" -cp "$2" -Xshare:dump "-XX:SharedClassListFile=$new.classes" "-XX:SharedArchiveFile=$new" \
+    && mv -f "$new" "$1"
 }
 
 # Deletes the cached archives of distributions that no longer exist.

@@ -24,3 +24,9 @@ jit_options() { # command
   JIT+=(-XX:Tier0InvokeNotifyFreqLog=6 -XX:Tier3InvocationThreshold=60 -XX:Tier3InvokeNotifyFreqLog=8
     -XX:Tier4InvocationThreshold=400 -XX:Tier4MinInvocationThreshold=100 -XX:Tier4CompileThreshold=2000)
 }
+
+# For a client that sends only a few requests, Netty's pools, leak detector and channel ids do not repay their setup.
+# shellcheck disable=SC2034
+SHORT_COMMAND_PROPERTIES=(-Dio.netty.allocator.type=unpooled -Dio.grpc.netty.useCustomAllocator=false
+  -Dio.netty.recycler.maxCapacityPerThread=0 -Dio.netty.leakDetection.level=disabled
+  -Dio.netty.machineId=02:00:00:00:00:00 -Dio.netty.processId=1)

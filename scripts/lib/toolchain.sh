@@ -53,10 +53,10 @@ toolchain_home_of() { # program
     target=$(readlink "$path")
     case "$target" in
       /*) path=$target ;;
-      *) path=$(dirname "$path")/$target ;;
+      *) path=${path%/*}/$target ;;
     esac
   done
-  (cd -P "$(dirname "$path")/.." && pwd)
+  (cd -P "${path%/*}/.." && pwd)
 }
 
 # Prints the home of a usable Java: JAVA_HOME, else the one on the PATH, else any in the usual places.
@@ -219,8 +219,7 @@ toolchain_for_running() {
   fi
   # shellcheck disable=SC2034
   JAVA=$home/bin/java
-  # shellcheck disable=SC2034
-  JAVA_MAJOR=$(toolchain_java_major "$home")
-  # shellcheck disable=SC2034
   JAVA_VERSION_TEXT=$(toolchain_java_version "$home")
+  # shellcheck disable=SC2034
+  JAVA_MAJOR=${JAVA_VERSION_TEXT%%[!0-9]*}
 }

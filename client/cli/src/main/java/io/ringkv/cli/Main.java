@@ -19,14 +19,14 @@ public final class Main {
 
     /** Runs one command and ends the process with its exit code. */
     public static void main(String[] args) {
-        Thread preload = ClientPreload.start();
+        ClientPreload preload = ClientPreload.start();
         System.exit(commandLineFor(CliContext.ofProcess(), args)
                 .setExecutionStrategy(new ProcessStart(preload))
                 .execute(args));
     }
 
     /** Prepares the process for a command, unless only help is wanted. */
-    private record ProcessStart(Thread preload) implements IExecutionStrategy {
+    private record ProcessStart(ClientPreload preload) implements IExecutionStrategy {
         @Override
         public int execute(ParseResult arguments) {
             Integer help = CommandLine.executeHelpRequest(arguments);
@@ -34,7 +34,7 @@ public final class Main {
                 return help;
             }
             try {
-                preload.join();
+                preload.finish();
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }

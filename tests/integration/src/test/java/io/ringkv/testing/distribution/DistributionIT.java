@@ -8,10 +8,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import java.util.jar.Manifest;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -125,6 +129,89 @@ final class DistributionIT {
         assertThat(started.err()).as("it is made once").isEmpty();
         assertThat(started.out()).contains("picocli.CommandLine source: shared objects file");
         assertThat(HOME.resolve("cds")).doesNotExist();
+
+        Map<String, String> strict =
+                Map.of("XDG_CACHE_HOME", cache, "RINGKV_JAVA_OPTS", "-Xshare:on -XshowSettings:properties");
+        Finished get = run(strict, LAUNCHER.toString(), "-o", "json", "get", "--help");
+
+        assertThat(get.exitCode()).as(get.err()).isZero();
+        assertThat(get.out()).startsWith("Usage: ringkv get");
+        assertThat(get.err()).contains("picocli-").doesNotContain("ratis-server-", "Exception");
+        assertThat(run(strict, LAUNCHER.toString(), "-h", "get").err()).contains("ratis-server-");
+    }
+
+    @Test
+    void cachedHelpEqualsWhatTheProgramPrintsAndNeedsNoJvm() throws Exception {
+        Path cache = directory.resolve("cache");
+        String live = help(HOME, Map.of("RINGKV_CLASS_DATA", "off"));
+        assertThat(live).startsWith("Usage: ringkv");
+
+        assertThat(help(HOME, Map.of())).isEqualTo(live);
+        assertThat(help(HOME, Map.of("JAVA_HOME", fakeJava("17.0.1").toString(), "COLUMNS", "40")))
+                .isEqualTo(live);
+        assertThat(help(HOME, Map.of("RINGKV_CLASS_DATA", "off", "COLUMNS", "40")))
+                .isEqualTo(live);
+        assertThat(help(HOME, Map.of("RINGKV_JAVA_OPTS", "-Dpicocli.usage.width=60")))
+                .isNotEqualTo(live);
+        assertThat(cache.resolve("ringkv")).isDirectory();
+    }
+
+    @Test
+    void cachedHelpHasTheColorsThatTheProgramUsesOnATerminal() throws Exception {
+        String plain = helpOnTerminal("NO_COLOR=1");
+        String colored = helpOnTerminal("");
+
+        assertThat(colored).contains("\u001b[").isEqualTo(helpOnTerminal("RINGKV_CLASS_DATA=off"));
+        assertThat(plain).doesNotContain("\u001b[").isEqualTo(helpOnTerminal("NO_COLOR=1 RINGKV_CLASS_DATA=off"));
+    }
+
+    @Test
+    void cachedHelpFollowsAJarThatChangesButKeepsItsName() throws Exception {
+        Path home = directory.resolve("home");
+        Path lib = Files.createDirectories(home.resolve("lib"));
+        Files.createSymbolicLink(home.resolve("conf"), HOME.resolve("conf"));
+        try (Stream<Path> jars = Files.list(HOME.resolve("lib"))) {
+            for (Path jar : jars.toList()) {
+                Files.createSymbolicLink(lib.resolve(jar.getFileName()), jar);
+            }
+        }
+        Path extension = lib.resolve("ringkv-extension.jar");
+        new JarOutputStream(Files.newOutputStream(extension), new Manifest()).close();
+        assertThat(help(home, Map.of())).startsWith("Usage: ringkv");
+
+        try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(extension))) {
+            jar.putNextEntry(new JarEntry("META-INF/services/io.ringkv.cli.CommandProvider"));
+            jar.write("no.SuchProvider".getBytes(StandardCharsets.UTF_8));
+        }
+        Finished after = run(helpEnvironment(home), LAUNCHER.toString(), "--help");
+
+        assertThat(after.exitCode()).isNotZero();
+        assertThat(after.out()).isEmpty();
+        assertThat(after.err()).contains("no.SuchProvider");
+    }
+
+    private String help(Path home, Map<String, String> variables) throws Exception {
+        Map<String, String> environment = new HashMap<>(helpEnvironment(home));
+        environment.putAll(variables);
+        Finished finished = run(environment, LAUNCHER.toString(), "--help");
+        assertThat(finished.exitCode()).as(finished.err()).isZero();
+        return finished.out();
+    }
+
+    private String helpOnTerminal(String variables) throws Exception {
+        String command = "env -u NO_COLOR -u CLICOLOR -u JAVA_TOOL_OPTIONS " + variables + " '" + LAUNCHER + "' --help";
+        Finished finished = run(helpEnvironment(HOME), "script", "-qec", command, "/dev/null");
+        assertThat(finished.exitCode()).as(finished.out()).isZero();
+        return finished.out();
+    }
+
+    private Map<String, String> helpEnvironment(Path home) {
+        return Map.of(
+                "RINGKV_HOME", home.toString(),
+                "XDG_CACHE_HOME", directory.resolve("cache").toString(),
+                "RINGKV_CLASS_DATA", "",
+                "RINGKV_JAVA_OPTS", "",
+                "JAVA_TOOL_OPTIONS", "");
     }
 
     @Test
@@ -140,7 +227,7 @@ final class DistributionIT {
     }
 
     private Path fakeJava(String version) throws IOException {
-        Path home = directory.resolve("old-java");
+        Path home = directory.resolve("fake-java");
         Path program = home.resolve("bin/java");
         Files.createDirectories(program.getParent());
         Files.writeString(home.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
