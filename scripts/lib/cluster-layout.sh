@@ -40,6 +40,7 @@ environment_names() {
     case "$name" in
       *_TERMINAL | *_PIPE | RINGKV_ENDPOINTS | RINGKV_PROFILE | RINGKV_HOME | RINGKV_CLASS_DATA | RINGKV_TOOLCHAIN_ROOT) ;;
       RINGKV_TLS_CA | RINGKV_TLS_CERT | RINGKV_TLS_KEY) ;;
+      RINGKV_USER | RINGKV_PASSWORD | RINGKV_PASSWORD_FILE | RINGKV_TOKEN | RINGKV_TOKEN_FILE) ;;
       RINGKV_HTTP_PORT | RINGKV_JSON_PORT | RINGKV_RESP_PORT) case "${!name:-}" in '' | *://*) ;; *) echo "$name" ;; esac ;;
       # Of Kubernetes services and Docker links. Every process gets its ports as a flag.
       *_SERVICE_HOST | *_PORT | *_PORT_* | *_NAME | *_ENV_*) ;;

@@ -21,6 +21,7 @@ add_tls_settings() { # adds to `arguments`
 act_as_client() {
   if [ "$s_secure" = yes ]; then
     export RINGKV_TLS_CA=$dir/tls/ca.crt RINGKV_TLS_CERT=$dir/tls/client.crt RINGKV_TLS_KEY=$dir/tls/client.key
+    unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE # they would take precedence over the certificate
   elif ! grep -qs RINGKV_TLS_CERT_FILE= "$dir/environment"; then
     export RINGKV_TLS_CA=off
   fi
@@ -29,7 +30,23 @@ act_as_client() {
 # The steps of --secure that need a running cluster. Each `up` repeats them.
 finish_securing() {
   [ "$s_secure" = yes ] || return 0
+  [ -e "$dir/tls/admin-added" ] || enable_authentication
   say "All ports require TLS; the CA and the certificates are in $dir/tls"
+  say "The user admin signs in with client.crt; see docs/users.md for more users"
+}
+
+# Only once, because the operator may later change the user or disable authentication.
+enable_authentication() {
+  local output attempt
+  "$ringkv" user add admin --role admin --no-password --certificate --endpoints "$(endpoints)" >/dev/null \
+    || fail "the user admin could not be added"
+  for attempt in 1 2 3 4 5; do # refused until every server has stored the user
+    if output=$("$ringkv" auth enable --endpoints "$(endpoints)" 2>&1); then
+      : >"$dir/tls/admin-added"
+      return 0
+    fi
+  done
+  fail "authentication could not be enabled in $attempt attempts: $output"
 }
 
 say_client_variables() {

@@ -59,6 +59,12 @@ public record CliContext(
                 false);
     }
 
+    /** Leaves out the environment, which may hold a password. */
+    @Override
+    public String toString() {
+        return "CliContext";
+    }
+
     /** Whether standard input is a terminal, so that a prompt can be shown. */
     public boolean inTerminal() {
         return "1".equals(environment.get("RINGKV_IN_TERMINAL"));

@@ -1,6 +1,7 @@
 package io.ringkv.cli;
 
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.Credentials;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
@@ -22,11 +23,16 @@ public abstract class ClientCommand extends RingKvTask {
     @Mixin
     private final ConnectionOptions connectionOptions = new ConnectionOptions();
 
+    @Mixin
+    private final CredentialOptions credentialOptions = new CredentialOptions();
+
     private Profile profile = Profile.NONE;
+    private Optional<Credentials> credentials = Optional.empty();
 
     @Override
     protected int run(Console console) throws Exception {
         profile = connectionOptions.profile(context().environment());
+        credentials = connectionOptions.credentials(credentialOptions, context());
         RingKvClient client = context().connector().apply(clientOptions().build());
         try {
             MemberNames.resolve(spec(), () -> statusForNames(client));
@@ -64,9 +70,12 @@ public abstract class ClientCommand extends RingKvTask {
         return connectionOptions.tls(context().environment());
     }
 
-    /** Starts a loop for channels to single processes, which are secured like those of the client. */
+    /** Starts a loop for channels to single processes, which are secured and signed in like those of the client. */
     protected final EventLoops startLoops(String name) {
-        return ClientTls.apply(tls(), () -> EventLoops.start(1, name));
+        EventLoops loops = ClientTls.apply(tls(), () -> EventLoops.start(1, name));
+        return credentials
+                .map(found -> loops.withAuthorization(found::authorization))
+                .orElse(loops);
     }
 
     /** The client's options. Sessions are one-shot, because a command writes little and then exits. */
@@ -75,6 +84,7 @@ public abstract class ClientCommand extends RingKvTask {
         Optional<TlsOptions> tls = tls();
         ClientOptions.Builder options = ClientOptions.builder();
         tls.ifPresent(options::tls);
+        credentials.ifPresent(options::credentials);
         return options.endpoints(tls.isPresent() ? Profile.withoutHttps(endpoints) : endpoints)
                 .software("ringkv-cli " + BuildVersion.current())
                 .oneShot(true);

@@ -1,5 +1,8 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.access.AuthCommands;
+import io.ringkv.cli.access.RoleCommands;
+import io.ringkv.cli.access.UserCommands;
 import io.ringkv.cli.admin.ApplyCommand;
 import io.ringkv.cli.admin.ClusterSetCommand;
 import io.ringkv.cli.admin.ClusterUpgradeCommand;
@@ -139,6 +142,9 @@ final class Commands {
                         "manager",
                         "Run a shard manager, or administer the manager group.",
                         () -> List.of(new ManagerListCommand(), new ManagerAddCommand(), new ManagerRemoveCommand())),
+                LazyCommand.group("user", "Add, change and list users.", UserCommands::all),
+                LazyCommand.group("role", "Add roles, and grant them rights on key prefixes.", RoleCommands::all),
+                LazyCommand.group("auth", "Enable or disable authentication.", AuthCommands::all),
                 LazyCommand.group("shard", "List the shards.", () -> List.of(new ShardListCommand())),
                 LazyCommand.group(
                         "recover",

@@ -1,6 +1,7 @@
 package io.ringkv.cli;
 
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.Credentials;
 import io.ringkv.client.TlsOptions;
 import java.time.Duration;
 import java.util.Map;
@@ -61,6 +62,15 @@ public final class ConnectionOptions {
         }
         String saved = profile(environment).endpoints();
         return saved.isEmpty() ? ClientOptions.DEFAULT_ENDPOINTS : saved;
+    }
+
+    /** A profile's credentials are not sent to endpoints that override its own. */
+    Optional<Credentials> credentials(CredentialOptions options, CliContext context) {
+        Profile saved = profile(context.environment());
+        boolean applies = !profile.isEmpty()
+                || saved.endpoints().isEmpty()
+                || saved.endpoints().equals(endpoints(context.environment()));
+        return options.resolve(context, applies ? saved.credentials() : Map.of(), !profile.isEmpty());
     }
 
     /** Reads the selected profile. */

@@ -91,6 +91,7 @@ final class HelpLayout implements IHelpSectionRenderer {
             case "replicas", "handoff" -> "Inspect";
             case "plan", "apply", "op", "recover", "compact", "tls" -> "Administer";
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
+            case "user", "role", "auth" -> "Administer";
             case "shell" -> "Data";
             case "keyrange_read" -> "Inspect";
             default -> "Other";

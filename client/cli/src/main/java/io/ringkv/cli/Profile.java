@@ -22,9 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param endpoints empty if the file sets none
  * @param tls the paths of the TLS files, by key
+ * @param credentials the values of {@code user}, {@code password-file} and {@code token-file}
  */
-record Profile(String endpoints, @Nullable Duration timeout, Map<String, String> tls) {
-    static final Profile NONE = new Profile("", null, Map.of());
+record Profile(String endpoints, @Nullable Duration timeout, Map<String, String> tls, Map<String, String> credentials) {
+    static final Profile NONE = new Profile("", null, Map.of(), Map.of());
 
     private static final String DEFAULT_NAME = "default";
     private static final int FILE_BYTES_MAX = 64 * 1024;
@@ -87,6 +88,7 @@ record Profile(String endpoints, @Nullable Duration timeout, Map<String, String>
         String endpoints = "";
         Duration timeout = null;
         Map<String, String> tls = new HashMap<>();
+        Map<String, String> credentials = new HashMap<>();
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i).replaceFirst("#.*", "").strip();
             if (line.isEmpty()) {
@@ -106,13 +108,15 @@ record Profile(String endpoints, @Nullable Duration timeout, Map<String, String>
                     }
                     case "timeout" -> timeout = DurationText.parse(value);
                     case "tls-ca", "tls-cert", "tls-key" -> tls.put(setting.group(1), pathOf(value, file, home));
+                    case "user" -> credentials.put("user", value);
+                    case "password-file", "token-file" -> credentials.put(setting.group(1), pathOf(value, file, home));
                     default -> throw new IllegalArgumentException("The key " + setting.group(1) + " is unknown");
                 }
             } catch (RingKvException | IllegalArgumentException e) {
                 throw invalid(place, String.valueOf(e.getMessage()));
             }
         }
-        return new Profile(endpoints, timeout, Map.copyOf(tls));
+        return new Profile(endpoints, timeout, Map.copyOf(tls), Map.copyOf(credentials));
     }
 
     /** Addresses may be written with this scheme once TLS is turned on. */
@@ -135,8 +139,8 @@ record Profile(String endpoints, @Nullable Duration timeout, Map<String, String>
         return RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                 .sentence("The profile " + place + " is invalid")
                 .reason(problem)
-                .advice("A profile has the lines endpoints = HOST:PORT,... and, optionally, timeout = TIME and"
-                        + " tls-ca, tls-cert and tls-key = FILE")
+                .advice("A profile has the lines endpoints = HOST:PORT,... and, optionally, timeout = TIME,"
+                        + " user = NAME, and password-file, token-file, tls-ca, tls-cert and tls-key = FILE")
                 .build();
     }
 }

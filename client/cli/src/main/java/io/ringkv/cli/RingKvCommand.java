@@ -31,6 +31,10 @@ final class RingKvCommand implements Runnable {
     private final ConnectionOptions connectionOptions = new ConnectionOptions();
 
     @Mixin
+    @SuppressWarnings("unused") // GlobalOptions passes them on to the command
+    private final CredentialOptions credentialOptions = new CredentialOptions();
+
+    @Mixin
     @SuppressWarnings("unused") // likewise
     private final OutputOptions outputOptions = new OutputOptions();
 

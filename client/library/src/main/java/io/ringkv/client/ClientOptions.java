@@ -28,6 +28,7 @@ import java.util.Optional;
  * @param eventLoops the event loops to run on, which the caller closes after the client; if empty, the client starts
  *     its own
  * @param tls the files for TLS; if empty, the client sends plaintext
+ * @param credentials what the client signs in with; if empty, it is anonymous or uses its certificate
  */
 public record ClientOptions(
         List<HostPort> endpoints,
@@ -37,7 +38,8 @@ public record ClientOptions(
         String software,
         MeterRegistry meterRegistry,
         Optional<EventLoops> eventLoops,
-        Optional<TlsOptions> tls) {
+        Optional<TlsOptions> tls,
+        Optional<Credentials> credentials) {
 
     /** The addresses of the first three servers of a local cluster. */
     public static final String DEFAULT_ENDPOINTS = "localhost:7400,localhost:7410,localhost:7420";
@@ -52,6 +54,7 @@ public record ClientOptions(
         Objects.requireNonNull(meterRegistry, "meterRegistry");
         Objects.requireNonNull(eventLoops, "eventLoops");
         Objects.requireNonNull(tls, "tls");
+        Objects.requireNonNull(credentials, "credentials");
         if (endpoints.isEmpty() || endpoints.size() > Limits.MAX_ENDPOINTS) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -71,7 +74,7 @@ public record ClientOptions(
         }
     }
 
-    /** Creates options without TLS. */
+    /** Creates options without TLS and credentials. */
     public ClientOptions(
             List<HostPort> endpoints,
             int openRequestsMax,
@@ -80,7 +83,16 @@ public record ClientOptions(
             String software,
             MeterRegistry meterRegistry,
             Optional<EventLoops> eventLoops) {
-        this(endpoints, openRequestsMax, openBytesMax, oneShot, software, meterRegistry, eventLoops, Optional.empty());
+        this(
+                endpoints,
+                openRequestsMax,
+                openBytesMax,
+                oneShot,
+                software,
+                meterRegistry,
+                eventLoops,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Returns a builder with the default settings. */
@@ -104,6 +116,7 @@ public record ClientOptions(
         private MeterRegistry meterRegistry = new SimpleMeterRegistry();
         private Optional<EventLoops> eventLoops = Optional.empty();
         private Optional<TlsOptions> tls = Optional.empty();
+        private Optional<Credentials> credentials = Optional.empty();
 
         private Builder() {}
 
@@ -164,10 +177,24 @@ public record ClientOptions(
             return this;
         }
 
+        /** Sets the password or token to sign in with. */
+        public Builder credentials(Credentials value) {
+            this.credentials = Optional.of(value);
+            return this;
+        }
+
         /** Builds the options. */
         public ClientOptions build() {
             return new ClientOptions(
-                    endpoints, openRequestsMax, openBytesMax, oneShot, software, meterRegistry, eventLoops, tls);
+                    endpoints,
+                    openRequestsMax,
+                    openBytesMax,
+                    oneShot,
+                    software,
+                    meterRegistry,
+                    eventLoops,
+                    tls,
+                    credentials);
         }
     }
 }

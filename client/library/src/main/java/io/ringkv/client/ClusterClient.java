@@ -6,6 +6,7 @@ import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.LimitChecks;
@@ -44,6 +45,10 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
     ClusterClient(ClientCore core) {
         this.core = core;
         this.calls = new Calls(core);
+    }
+
+    ClientCore core() {
+        return core;
     }
 
     @Override
@@ -231,7 +236,7 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
                         (channel, timeoutMillis, answer) -> ClusterGrpc.newStub(channel)
                                 .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
                                 .getStatus(GetStatusRequest.getDefaultInstance(), answer),
-                        failure -> true)
+                        failure -> failure.code() != ErrorCode.UNAUTHENTICATED)
                 .start();
     }
 

@@ -86,7 +86,7 @@ final class ClusterQuery<P> {
         } else if (channel.isEmpty()) {
             pause();
         } else {
-            question.ask(channel.get(), Math.min(attemptMillis(), remainingMillis), new Answer());
+            question.ask(core.forCaller(channel.get()), Math.min(attemptMillis(), remainingMillis), new Answer());
         }
     }
 

@@ -65,7 +65,7 @@ public final class Leases {
                     grant,
                     token,
                     Calls.DEFAULT_TIMEOUT,
-                    (reply, shard) -> new LeaseId(token, reply.getRevision()));
+                    (reply, shard) -> new LeaseId(new Token(reply.getNumber()), reply.getRevision()));
         });
     }
 

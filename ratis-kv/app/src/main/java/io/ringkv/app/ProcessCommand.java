@@ -54,6 +54,11 @@ public abstract class ProcessCommand extends RingKvTask {
             "RINGKV_TLS_CA",
             "RINGKV_TLS_CERT",
             "RINGKV_TLS_KEY",
+            "RINGKV_USER",
+            "RINGKV_PASSWORD",
+            "RINGKV_PASSWORD_FILE",
+            "RINGKV_TOKEN",
+            "RINGKV_TOKEN_FILE",
             ConnectionOptions.PROFILE_VARIABLE,
             ConnectionOptions.ENDPOINTS_VARIABLE);
 

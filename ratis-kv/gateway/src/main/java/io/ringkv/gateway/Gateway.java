@@ -1,7 +1,10 @@
 package io.ringkv.gateway;
 
 import io.netty.channel.Channel;
+import io.ringkv.auth.Caller;
+import io.ringkv.auth.SignIn;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.MemberClients;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
@@ -22,6 +25,7 @@ import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.resp.RespProtocol;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
+import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.net.InetSocketAddress;
@@ -47,6 +51,7 @@ public final class Gateway implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Gateway.class);
     private static final int HTTP_OFFSET = 3;
     private static final int PORT_MAX = 65_535;
+    private static final int CHANNELS_MAX = 16;
     private static final int HEAP_SHARE = 16;
     private static final long MEMORY_BYTES_MIN = 16 << 20;
 
@@ -55,6 +60,9 @@ public final class Gateway implements AutoCloseable {
     private final EventLoops loop;
     private final Acceptor acceptor;
     private final Store store;
+    private final SignIn signIn;
+    private final Caller anonymous;
+    private final ChannelCache anonymousChannels;
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private volatile @Nullable RingKvClient client;
@@ -83,13 +91,22 @@ public final class Gateway implements AutoCloseable {
             ProcessTls tls) {}
 
     /** Opens no port yet. */
-    public Gateway(GatewayConfig config, Owner owner) {
+    public Gateway(GatewayConfig config, Owner owner, SignIn signIn) {
         this.config = config;
         this.owner = owner;
         this.loop = owner.tls.outgoing(EventLoops.start(1, "gateway", owner.loops.connections()));
         MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
         this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth(), owner.tls);
-        this.store = new Store(this::client, loop.group());
+        this.signIn = signIn;
+        this.anonymous = signIn.anonymous(null);
+        this.anonymousChannels = new ChannelCache(owner.loops.withoutMembership(), CHANNELS_MAX);
+        this.store = new Store(this::anonymousClient, loop.group());
+        signIn.onNewMemberAuthorization(() -> {
+            RingKvClient existing = client;
+            if (existing != null) {
+                MemberClients.reconnect(existing);
+            }
+        });
         HttpApi.addTo(routes, store);
         owner.health.addTo(routes);
     }
@@ -100,13 +117,27 @@ public final class Gateway implements AutoCloseable {
     }
 
     /**
-     * The client of this process' cluster. Its futures complete on the gateway's event loop.
+     * The client of this process' cluster, which has all rights of a member. Its futures complete on the gateway's event loop.
      *
      * @throws RingKvException SHUTTING_DOWN
      */
     public RingKvClient client() {
         RingKvClient existing = client;
         return existing == null ? connect() : existing;
+    }
+
+    /**
+     * The client for requests that have no credentials.
+     *
+     * @throws RingKvException UNAUTHENTICATED while authentication is enabled
+     */
+    public RingKvClient anonymousClient() {
+        return anonymous.view(client());
+    }
+
+    /** Channels for such requests, on which this process does not count as a member. */
+    public ChannelCache anonymousChannels() {
+        return anonymousChannels;
     }
 
     private synchronized RingKvClient connect() {
@@ -118,7 +149,7 @@ public final class Gateway implements AutoCloseable {
             // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
             existing = RingKvClient.connect(ClientOptions.builder()
                     .endpoints(List.of(owner.address))
-                    .eventLoops(loop)
+                    .eventLoops(loop.withAuthorization(signIn::memberAuthorization))
                     .openRequestsMax(Integer.MAX_VALUE / 2)
                     .openBytesMax(owner.heapBytes)
                     .software("ringkv-gateway " + BuildVersion.withCommit())
@@ -233,6 +264,7 @@ public final class Gateway implements AutoCloseable {
         if (existing != null) {
             existing.close();
         }
+        anonymousChannels.close();
         loop.close();
     }
 }

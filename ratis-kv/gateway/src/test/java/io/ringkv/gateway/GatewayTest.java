@@ -3,6 +3,8 @@ package io.ringkv.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.auth.AccessControl;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.rpc.ShardMapPublisher;
@@ -12,11 +14,14 @@ import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class GatewayTest {
     private static final String HOST = "127.0.0.1";
@@ -26,6 +31,10 @@ final class GatewayTest {
 
     @AutoClose
     private final ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path directory;
 
     GatewayTest() throws IOException {}
 
@@ -38,7 +47,8 @@ final class GatewayTest {
         return new Gateway(
                 GatewayConfig.of(config),
                 new Gateway.Owner(
-                        HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health(), ProcessTls.OFF));
+                        HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health(), ProcessTls.OFF),
+                new AccessControl(directory, true, NanoClock.system(), InstantSource.system()));
     }
 
     @Test

@@ -46,6 +46,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -191,6 +192,11 @@ public final class ManagerControl {
     /** An operator changes the cluster; fails with NOT_MANAGER_LEADER if this manager does not lead. */
     public CompletionStage<ChangeReply> change(ChangeRequest request) {
         return call(() -> adminHandler.change(request, controller));
+    }
+
+    /** The same for a change whose command the caller derives from the leader's state. */
+    public CompletionStage<ChangeReply> change(ChangeRequest request, Function<ClusterState, ClusterCommand> command) {
+        return call(() -> adminHandler.change(request, controller, (state, leading) -> command.apply(state)));
     }
 
     /**

@@ -25,6 +25,7 @@ import io.ringkv.manager.state.command.ActivateLevel;
 import io.ringkv.manager.state.command.AdvanceManagerChange;
 import io.ringkv.manager.state.command.AdvanceOperation;
 import io.ringkv.manager.state.command.CancelOperation;
+import io.ringkv.manager.state.command.ChangeAccess;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.ConfirmDeletion;
 import io.ringkv.manager.state.command.CountMaintenance;
@@ -164,6 +165,7 @@ public final class EntryCodec {
             case REGISTER_STANDBY, FORGET_STANDBY, START_MANAGER_CHANGE, ADVANCE_MANAGER_CHANGE ->
                 RosterMessages.fromMessage(entry);
             case RECOVER_SHARD -> RecoveryMessages.fromMessage(entry.getRecoverShard());
+            case CHANGE_ACCESS -> StateMessages.fromMessage(entry.getChangeAccess());
             case COMMAND_NOT_SET ->
                 throw UnreadableLogException.unknown("a manager entry holds no command that this version knows");
         };
@@ -341,6 +343,11 @@ public final class EntryCodec {
         @Override
         public ManagerEntry.Builder advanceManagerChange(AdvanceManagerChange command) {
             return entry.setAdvanceManagerChange(RosterMessages.toMessage(command));
+        }
+
+        @Override
+        public ManagerEntry.Builder changeAccess(ChangeAccess command) {
+            return entry.setChangeAccess(StateMessages.toMessage(command));
         }
 
         @Override

@@ -23,6 +23,7 @@ import io.ringkv.manager.proto.ShardsPlacedEvent;
 import io.ringkv.manager.proto.StandbyForgottenEvent;
 import io.ringkv.manager.proto.StandbyRegisteredEvent;
 import io.ringkv.manager.state.RecordedEvent;
+import io.ringkv.manager.state.event.AccessChanged;
 import io.ringkv.manager.state.event.ClusterCreated;
 import io.ringkv.manager.state.event.ClusterEvent;
 import io.ringkv.manager.state.event.DeletionDone;
@@ -89,6 +90,7 @@ final class EventMessages {
                 new LeadersSettled(message.getLeadersSettled().getShardsList().stream()
                         .map(ShardId::new)
                         .toList());
+            case ACCESS_CHANGED -> new AccessChanged(StateMessages.fromMessage(message.getAccessChanged()));
             case LEVEL_RAISED -> new LevelRaised(message.getLevelRaised().getLevel());
             case LEVEL_ACTIVATED ->
                 new LevelActivated(message.getLevelActivated().getLevel());
@@ -191,6 +193,11 @@ final class EventMessages {
             LeadersSettledEvent.Builder settled = LeadersSettledEvent.newBuilder();
             event.shards().forEach(shard -> settled.addShards(shard.value()));
             return message.setLeadersSettled(settled);
+        }
+
+        @Override
+        public ManagerEvent.Builder accessChanged(AccessChanged event) {
+            return message.setAccessChanged(StateMessages.toMessage(event.command()));
         }
 
         @Override

@@ -143,6 +143,9 @@ public final class SnapshotCodec {
         if (!state.operations().equals(Operations.NONE)) {
             message.setOperations(OperationMessages.toMessage(state.operations()));
         }
+        if (state.access().getVersion() > 0) {
+            message.setAccessRules(state.access());
+        }
         state.history().events().forEach(event -> message.addHistory(EventMessages.toMessage(event)));
         ClusterState base = state.history().base();
         if (base != null) {
@@ -178,7 +181,8 @@ public final class SnapshotCodec {
                 message.getReplicationFactor() == 0 ? initial : message.getReplicationFactor(),
                 message.hasOperations() ? OperationMessages.fromMessage(message.getOperations()) : Operations.NONE,
                 roster(message, bootstrapRecord),
-                history);
+                history,
+                message.getAccessRules());
         return new StateSnapshot(message.getTerm(), message.getIndex(), state);
     }
 

@@ -4,6 +4,7 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.proto.ChangeAccessCommand;
 import io.ringkv.manager.proto.StoredFounding;
 import io.ringkv.manager.proto.StoredMaintenance;
 import io.ringkv.manager.proto.StoredServer;
@@ -14,6 +15,7 @@ import io.ringkv.manager.state.Maintenance;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.ServerAddresses;
+import io.ringkv.manager.state.command.ChangeAccess;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.rpc.support.HostPort;
 import java.util.List;
@@ -152,5 +154,17 @@ public final class StateMessages {
      */
     public static void checkAddresses(ServerAddresses addresses) {
         List.of(addresses.client(), addresses.peer(), addresses.raft()).forEach(HostPort::parse);
+    }
+
+    static ChangeAccessCommand toMessage(ChangeAccess command) {
+        return ChangeAccessCommand.newBuilder()
+                .setChange(command.change())
+                .setMemberSecret(command.memberSecret())
+                .setVersionFloor(command.versionFloor())
+                .build();
+    }
+
+    static ChangeAccess fromMessage(ChangeAccessCommand message) {
+        return new ChangeAccess(message.getChange(), message.getMemberSecret(), message.getVersionFloor());
     }
 }

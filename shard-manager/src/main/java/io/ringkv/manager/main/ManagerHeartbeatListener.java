@@ -1,5 +1,6 @@
 package io.ringkv.manager.main;
 
+import io.ringkv.auth.AccessControl;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -17,6 +18,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Threads;
 import io.ringkv.process.rpc.ShardMapPublisher;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -45,6 +47,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     private final Membership membership;
     private final KnownAddresses addresses;
     private final ShardMapPublisher maps;
+    private final AccessControl access;
     private final Executor worker;
     private final Supplier<io.ringkv.rpc.ManagerRecord> record;
     private final boolean shallJoin;
@@ -69,6 +72,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
             Membership membership,
             KnownAddresses addresses,
             ShardMapPublisher maps,
+            AccessControl access,
             Executor worker,
             Supplier<io.ringkv.rpc.ManagerRecord> record,
             boolean shallJoin,
@@ -80,6 +84,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
         this.membership = membership;
         this.addresses = addresses;
         this.maps = maps;
+        this.access = access;
         this.worker = worker;
         this.record = record;
         this.shallJoin = shallJoin;
@@ -161,6 +166,18 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
             maps.publish(map);
             onWorker(() -> directory.requireLevel(map.activeLevel()));
         }
+    }
+
+    @Override
+    public long accessVersion() {
+        return access.storedVersion();
+    }
+
+    @Override
+    public void accessChanged(AccessRules rules) {
+        access.enforce(rules);
+        access.confirm();
+        onWorker(access::store);
     }
 
     @Override

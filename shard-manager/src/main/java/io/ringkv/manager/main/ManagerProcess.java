@@ -1,6 +1,7 @@
 package io.ringkv.manager.main;
 
 import io.grpc.netty.NettyServerBuilder;
+import io.ringkv.auth.AccessControl;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -30,6 +31,7 @@ import io.ringkv.manager.membership.ManagerHeartbeatSender;
 import io.ringkv.manager.membership.MemberCalls;
 import io.ringkv.manager.membership.MemberControl;
 import io.ringkv.manager.raft.ManagerRaft;
+import io.ringkv.manager.service.AccessDistribution;
 import io.ringkv.manager.service.AdminService;
 import io.ringkv.manager.service.ClusterService;
 import io.ringkv.manager.service.CoordinationService;
@@ -89,6 +91,7 @@ public final class ManagerProcess implements AutoCloseable {
     private static final int BOOTSTRAP_QUEUE = 16;
     private static final int ANSWER_QUEUE = 16;
     private static final long TEND_MILLIS = 1_000;
+    private static final long STORE_RULES_MILLIS = 250;
     static final String LOG_DIRECTORY = "raft";
 
     private final ManagerConfig config;
@@ -100,6 +103,7 @@ public final class ManagerProcess implements AutoCloseable {
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final DataDirectory<ManagerIdentity> directory;
     private final LossReports losses;
+    private final AccessControl access;
     private final ScheduledExecutorService diskThread = Threads.timer("manager-disk");
     private final EventLoops loops;
     private final ManagerRaft raft;
@@ -128,6 +132,7 @@ public final class ManagerProcess implements AutoCloseable {
                 () -> ManagerIdentity.fresh(newManagerId(random))));
         Quarantine.begin(directory, directory.resolve(LOG_DIRECTORY), () -> newManagerId(random));
         this.losses = LossReports.open(directory.path());
+        this.access = closing.add(new AccessControl(directory.path(), false, clock, wallClock));
         this.selfDescription = new ManagerSelfDescription(directory, config.label(), this::self, losses, clock);
         ManagerRecord known = directory.identity().record();
         if (directory.identity().bootstrapRecord() != null) {
@@ -159,7 +164,8 @@ public final class ManagerProcess implements AutoCloseable {
                 wallClock,
                 clock,
                 controlThread);
-        this.channels = closing.add(new ChannelCache(loops, CHANNELS_MAX));
+        this.channels =
+                closing.add(new ChannelCache(loops.withAuthorization(access::memberAuthorization), CHANNELS_MAX));
         this.members = new MemberControl(
                 directory.identity().id(),
                 config.members(),
@@ -241,6 +247,7 @@ public final class ManagerProcess implements AutoCloseable {
      */
     private void watchForRestores(Membership membership) throws IOException {
         closing.add(() -> Threads.end(diskThread));
+        Threads.repeat(diskThread, access::store, STORE_RULES_MILLIS);
         new DirectoryWatch(directory.path()).start(diskThread, failure::complete);
         var unused = raft.conflict()
                 .thenAcceptAsync(
@@ -310,15 +317,17 @@ public final class ManagerProcess implements AutoCloseable {
         ClusterService cluster =
                 closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
         KnownAddresses addresses = KnownAddresses.read(directory.path());
-        peer.serve(new CoordinationService(control, members, new JoinPreparation(membership, addresses::write, worker))
+        AccessDistribution rules = new AccessDistribution(control, raft::state);
+        peer.serve(new CoordinationService(
+                        control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());
-        client.serve(
+        client.serve(access.guard(
                 cluster.bindService(),
                 health.bindService(loops),
                 new ManagerService(bootstrap).bindService(),
                 new LossService(losses, diskThread).bindService(),
                 discover(membership, addresses, worker).bindService(),
-                new AdminService(control, members, answers, channels).bindService());
+                new AdminService(control, members, rules, answers, channels).bindService()));
         attend(membership, addresses, worker, client.port());
     }
 
@@ -351,6 +360,7 @@ public final class ManagerProcess implements AutoCloseable {
                         membership,
                         addresses,
                         maps,
+                        access,
                         worker,
                         selfDescription::record,
                         // A manager that was replaced still has the addresses from before its identity was reset.
@@ -382,11 +392,11 @@ public final class ManagerProcess implements AutoCloseable {
                         || maps.current()
                                 .filter(map -> map.manager(self().id()) == null)
                                 .isPresent());
-        Gateway opened = closing.add(new Gateway(config.gateway(), owner));
+        Gateway opened = closing.add(new Gateway(config.gateway(), owner, access));
         ManagerMetrics.bind(metrics.registry(), raft);
         closing.add(metrics).addSource(this::sample);
-        MetricsRoute.add(opened.routes(), metrics);
-        WebConsole.add(opened.routes(), opened::client, channels, () -> self().label());
+        MetricsRoute.add(opened.routes(), metrics, access);
+        WebConsole.add(opened.routes(), opened::anonymousClient, opened.anonymousChannels(), () -> self().label());
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
@@ -435,6 +445,11 @@ public final class ManagerProcess implements AutoCloseable {
         if (isLeader()) {
             ClusterMetrics.sample(samples, control.status().thenCompose(members::complete));
         }
+    }
+
+    /** The access rules that it enforces. */
+    public AccessControl access() {
+        return access;
     }
 
     /** Its metrics. */
@@ -492,6 +507,9 @@ public final class ManagerProcess implements AutoCloseable {
         public void changed() {
             if (raft.state().exists()) {
                 created.complete(null);
+            }
+            if (access.enforce(raft.state().access())) {
+                access.confirm();
             }
             control.logChanged();
         }

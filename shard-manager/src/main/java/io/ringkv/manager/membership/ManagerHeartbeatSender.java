@@ -9,6 +9,7 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.AttendReply;
 import io.ringkv.rpc.AttendRequest;
 import io.ringkv.rpc.DigestAt;
@@ -62,6 +63,14 @@ public final class ManagerHeartbeatSender {
          * This manager is in the roster under this record; processes of the cluster answer at these client addresses.
          */
         void registered(ClusterId cluster, ManagerRecord record, List<String> addresses);
+
+        /** The version of the access rules that this manager enforces. */
+        default long accessVersion() {
+            return 0;
+        }
+
+        /** The leader has newer access rules. */
+        default void accessChanged(AccessRules rules) {}
 
         /** There is a newer map. */
         void mapChanged(ShardMap map);
@@ -151,6 +160,7 @@ public final class ManagerHeartbeatSender {
                 .setVersion(BuildVersion.withCommit())
                 .setLevelHighest(FeatureLevel.HIGHEST)
                 .setStateDigest(now.digest())
+                .setAccessVersion(listener.accessVersion())
                 .setPrepared(now.isPrepared())
                 .setPreparedBy(now.preparedBy())
                 .setRingEpochKnown(finder.ringEpoch());
@@ -194,6 +204,9 @@ public final class ManagerHeartbeatSender {
     }
 
     private void accepted(AttendReply reply) {
+        if (reply.hasAccessRules()) {
+            listener.accessChanged(reply.getAccessRules());
+        }
         if (reply.hasShardMap()) {
             ShardMap map = ShardMapMessages.fromMessage(reply.getShardMap());
             finder.learn(map, List.of());

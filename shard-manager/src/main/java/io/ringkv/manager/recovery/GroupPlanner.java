@@ -29,10 +29,12 @@ import io.ringkv.manager.state.Generations;
 import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.LedgerReplica;
 import io.ringkv.rpc.ServerLedger;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -151,7 +153,8 @@ final class GroupPlanner {
                         floor,
                         null,
                         survivor.managers().dismissed()),
-                history);
+                history,
+                access(floor));
         ShardMap ofServers = survey.map();
         return new GroupPlan(
                 state.apply(new History(floor, List.of(), state.apply(History.EMPTY))),
@@ -162,6 +165,20 @@ final class GroupPlanner {
                 shardNotes,
                 notes(),
                 blockers);
+    }
+
+    /** The newest rules that anybody has, under a version that also replaces those of absent servers. */
+    private AccessRules access(long floor) {
+        AccessRules newest = Stream.concat(
+                        Stream.of(survivor.access()),
+                        survey.ledgers().values().stream().map(ServerLedger::getAccessRules))
+                .max(Comparator.comparingLong(AccessRules::getVersion))
+                .orElseThrow();
+        return newest.getVersion() == 0
+                ? newest
+                : newest.toBuilder()
+                        .setVersion(Math.max(floor, newest.getVersion() + 1))
+                        .build();
     }
 
     private void recoverServers() {

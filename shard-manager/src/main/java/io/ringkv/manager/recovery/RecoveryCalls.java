@@ -1,5 +1,6 @@
 package io.ringkv.manager.recovery;
 
+import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.ringkv.common.error.RingKvException;
@@ -16,6 +17,7 @@ import io.ringkv.rpc.ManagerRecoveryGrpc;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ReadLedgerRequest;
 import io.ringkv.rpc.ServerLedger;
+import io.ringkv.rpc.support.AuthHeaders;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -39,11 +41,18 @@ record RecoveryCalls(EventLoops loops, Duration timeout) {
                 .thenApply(reply -> ShardMapMessages.fromMessage(reply.getShardMap()));
     }
 
-    CompletableFuture<ClusterStatus> status(String client, ClusterId cluster) {
+    CompletableFuture<ClusterStatus> status(String client, ClusterId cluster, ByteString memberSecret) {
         GetStatusRequest request = GetStatusRequest.newBuilder()
                 .setClusterId(IdMessages.toBytes(cluster))
                 .build();
-        return call(client, channel -> Unary.call(cluster(channel)::getStatus, request));
+        return call(
+                client,
+                channel -> Unary.call(
+                        cluster(channel)
+                                        .withInterceptors(
+                                                AuthHeaders.authorizing(() -> AuthHeaders.member(memberSecret)))
+                                ::getStatus,
+                        request));
     }
 
     CompletableFuture<ServerLedger> readLedger(String peer, ClusterId cluster, long fenceTerm) {

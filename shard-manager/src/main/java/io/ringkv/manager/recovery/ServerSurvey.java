@@ -1,5 +1,6 @@
 package io.ringkv.manager.recovery;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -9,6 +10,7 @@ import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ServerLedger;
 import io.ringkv.rpc.support.FailureStatus;
@@ -150,7 +152,12 @@ final class ServerSurvey {
     private @Nullable String findLeader(ClusterId known) {
         Set<String> witnesses = new LinkedHashSet<>(managers);
         witnesses.add(ledgers.values().iterator().next().getServer().getClientAddress());
-        return ask(witnesses, address -> calls.status(address, known)).entrySet().stream()
+        ByteString secret = ledgers.values().stream()
+                .map(ServerLedger::getAccessRules)
+                .max(Comparator.comparingLong(AccessRules::getVersion))
+                .orElseThrow()
+                .getMemberSecret();
+        return ask(witnesses, address -> calls.status(address, known, secret)).entrySet().stream()
                 .filter(status -> status.getValue().getComplete())
                 .map(Map.Entry::getKey)
                 .findFirst()

@@ -1,6 +1,8 @@
 package io.ringkv.manager.service;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -33,6 +35,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
 
     private final ManagerControl control;
     private final MemberControl members;
+    private final AccessDistribution access;
     private final Executor worker;
     private final ChannelCache channels;
 
@@ -42,7 +45,13 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
      * @param worker computes answers that may be slow
      * @param channels to other managers
      */
-    public AdminService(ManagerControl control, MemberControl members, Executor worker, ChannelCache channels) {
+    public AdminService(
+            ManagerControl control,
+            MemberControl members,
+            AccessDistribution access,
+            Executor worker,
+            ChannelCache channels) {
+        this.access = access;
         this.control = control;
         this.members = members;
         this.worker = worker;
@@ -54,7 +63,7 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
         ChangeRequest passedOn = request.toBuilder().setLocal(true).build();
         Unary.answer(
                 orAskLeader(
-                        MemberControl.concerns(request) ? members.change(request) : control.change(request),
+                        own(request),
                         request.getLocal(),
                         leader -> Unary.call(leader::change, passedOn)
                                 .exceptionallyCompose(
@@ -75,21 +84,32 @@ public final class AdminService extends AdminGrpc.AdminImplBase {
                 reply);
     }
 
+    private CompletionStage<ChangeReply> own(ChangeRequest request) {
+        if (request.hasChangeAccess()) {
+            Caller caller = Caller.current();
+            return access.change(request, caller != null && caller.status().getEncrypted());
+        }
+        return MemberControl.concerns(request) ? members.change(request) : control.change(request);
+    }
+
     private CompletionStage<Answer> own(Question request) {
         return request.hasPlan() && MemberControl.concerns(request.getPlan())
                 ? members.plan(request.getPlan())
                         .thenApply(plan -> Answer.newBuilder().setPlan(plan).build())
-                : control.ask(request).thenApplyAsync(Supplier::get, worker);
+                : control.ask(request).thenApplyAsync(Supplier::get, worker).thenApply(access::addTo);
     }
 
     private <P> CompletionStage<P> orAskLeader(
             CompletionStage<P> own, boolean isLocal, Function<AdminGrpc.AdminStub, CompletionStage<P>> question) {
+        ClientInterceptor caller = Caller.forwardingCurrent();
         return own.<CompletionStage<P>>handle((reply, failure) -> {
                     if (failure == null) {
                         return CompletableFuture.completedFuture(reply);
                     }
                     boolean isElsewhere = FailureStatus.toException(failure).code() == ErrorCode.NOT_MANAGER_LEADER;
-                    return isElsewhere && !isLocal ? askLeader(question) : CompletableFuture.failedFuture(failure);
+                    return isElsewhere && !isLocal
+                            ? askLeader(leader -> question.apply(leader.withInterceptors(caller)))
+                            : CompletableFuture.failedFuture(failure);
                 })
                 .thenCompose(next -> next);
     }

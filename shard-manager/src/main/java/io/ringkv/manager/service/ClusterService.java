@@ -1,5 +1,7 @@
 package io.ringkv.manager.service;
 
+import io.grpc.ClientInterceptor;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -53,15 +55,17 @@ public final class ClusterService extends ClusterServiceBase {
     @Override
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
         long timeoutMillis = RelayTimeout.millis();
+        ClientInterceptor caller = Caller.forwardingCurrent();
         return control.status()
                 .thenCompose(members::complete)
                 .thenCompose(control::withManagerReports)
                 .thenCompose(losses::complete)
-                .thenCompose(own -> own.getComplete() || request.getLocal() ? known(own) : ask(own, timeoutMillis));
+                .thenCompose(
+                        own -> own.getComplete() || request.getLocal() ? known(own) : ask(own, caller, timeoutMillis));
     }
 
     /** What the leader says; what is known here if it does not answer. */
-    private CompletionStage<ClusterStatus> ask(ClusterStatus own, long timeoutMillis) {
+    private CompletionStage<ClusterStatus> ask(ClusterStatus own, ClientInterceptor caller, long timeoutMillis) {
         ManagerRecord leader = control.leader();
         if (leader == null) {
             return known(own);
@@ -72,6 +76,7 @@ public final class ClusterService extends ClusterServiceBase {
                 .build();
         return Unary.call(
                         ClusterGrpc.newStub(channels.to(HostPort.parse(leader.clientAddress())))
+                                .withInterceptors(caller)
                                 .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)::getStatus,
                         passedOn)
                 .exceptionally(failure -> own)

@@ -21,9 +21,12 @@ public final class CoordinationService extends CoordinationGrpc.CoordinationImpl
     private final ManagerControl control;
     private final MemberControl members;
     private final JoinPreparation preparation;
+    private final AccessDistribution access;
 
     /** Creates the service. */
-    public CoordinationService(ManagerControl control, MemberControl members, JoinPreparation preparation) {
+    public CoordinationService(
+            ManagerControl control, MemberControl members, JoinPreparation preparation, AccessDistribution access) {
+        this.access = access;
         this.control = control;
         this.members = members;
         this.preparation = preparation;
@@ -31,17 +34,20 @@ public final class CoordinationService extends CoordinationGrpc.CoordinationImpl
 
     @Override
     public void register(RegisterRequest request, StreamObserver<RegisterReply> reply) {
-        Unary.answer(control.register(request), reply);
+        Unary.answer(control.register(request).thenApply(access::addTo), reply);
     }
 
     @Override
     public void heartbeat(HeartbeatRequest request, StreamObserver<HeartbeatReply> reply) {
-        Unary.answer(control.heartbeat(request), reply);
+        Unary.answer(control.heartbeat(request).thenApply(answer -> access.addTo(answer, request)), reply);
     }
 
     @Override
     public void attend(AttendRequest request, StreamObserver<AttendReply> reply) {
-        Unary.answer(control.attend(request, () -> members.attend(request)), reply);
+        Unary.answer(
+                control.attend(request, () -> members.attend(request))
+                        .thenApply(answer -> access.addTo(answer, request)),
+                reply);
     }
 
     @Override

@@ -10,6 +10,7 @@ import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.PendingDeletion;
+import io.ringkv.rpc.AccessRules;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param operations what is being changed
  * @param managers the present members of the manager group, and who stands by
  * @param history what happened
+ * @param access users and roles
  */
 public record ClusterState(
         int level,
@@ -44,7 +46,8 @@ public record ClusterState(
         int replicationFactor,
         Operations operations,
         ManagerRoster managers,
-        History history) {
+        History history,
+        AccessRules access) {
 
     /** The highest level this version can apply. */
     public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
@@ -73,6 +76,30 @@ public record ClusterState(
         Objects.requireNonNull(operations, "operations");
         Objects.requireNonNull(managers, "managers");
         Objects.requireNonNull(history, "history");
+    }
+
+    /** A state without users. */
+    public ClusterState(
+            int level,
+            @Nullable BootstrapRecord bootstrapRecord,
+            long ringEpoch,
+            SortedMap<ShardId, ManagedShard> shards,
+            SortedMap<ServerId, RegisteredServer> servers,
+            int replicationFactor,
+            Operations operations,
+            ManagerRoster managers,
+            History history) {
+        this(
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                servers,
+                replicationFactor,
+                operations,
+                managers,
+                history,
+                AccessRules.getDefaultInstance());
     }
 
     /** Whether the cluster has been created. */
@@ -244,7 +271,8 @@ public record ClusterState(
                 replicationFactor,
                 operations,
                 managers,
-                history);
+                history,
+                access);
     }
 
     public ClusterState withBootstrapRecord(BootstrapRecord newBootstrapRecord) {
@@ -257,21 +285,40 @@ public record ClusterState(
                 newBootstrapRecord.settings().replicationFactor(),
                 operations,
                 ManagerRoster.initial(newBootstrapRecord.managers()),
-                history);
+                history,
+                access);
     }
 
     public ClusterState withServer(RegisteredServer server) {
         SortedMap<ServerId, RegisteredServer> changed = new TreeMap<>(servers);
         changed.put(server.record().id(), server);
         return new ClusterState(
-                level, bootstrapRecord, ringEpoch, shards, changed, replicationFactor, operations, managers, history);
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                changed,
+                replicationFactor,
+                operations,
+                managers,
+                history,
+                access);
     }
 
     public ClusterState withShards(Iterable<ManagedShard> newer) {
         SortedMap<ShardId, ManagedShard> changed = new TreeMap<>(shards);
         newer.forEach(shard -> changed.put(shard.record().id(), shard));
         return new ClusterState(
-                level, bootstrapRecord, ringEpoch, changed, servers, replicationFactor, operations, managers, history);
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                changed,
+                servers,
+                replicationFactor,
+                operations,
+                managers,
+                history,
+                access);
     }
 
     public ClusterState withReplicationFactor(int newReplicationFactor) {
@@ -284,7 +331,8 @@ public record ClusterState(
                 newReplicationFactor,
                 operations,
                 managers,
-                history);
+                history,
+                access);
     }
 
     /**
@@ -307,12 +355,44 @@ public record ClusterState(
 
     public ClusterState withOperations(Operations newer) {
         return new ClusterState(
-                level, bootstrapRecord, ringEpoch, shards, servers, replicationFactor, newer, managers, history);
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                servers,
+                replicationFactor,
+                newer,
+                managers,
+                history,
+                access);
     }
 
     public ClusterState withManagers(ManagerRoster newer) {
         return new ClusterState(
-                level, bootstrapRecord, ringEpoch, shards, servers, replicationFactor, operations, newer, history);
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                servers,
+                replicationFactor,
+                operations,
+                newer,
+                history,
+                access);
+    }
+
+    public ClusterState withAccess(AccessRules newer) {
+        return new ClusterState(
+                level,
+                bootstrapRecord,
+                ringEpoch,
+                shards,
+                servers,
+                replicationFactor,
+                operations,
+                managers,
+                history,
+                newer);
     }
 
     ClusterState withHistory(long newRingEpoch, History newHistory) {
@@ -325,6 +405,7 @@ public record ClusterState(
                 replicationFactor,
                 operations,
                 managers,
-                newHistory);
+                newHistory,
+                access);
     }
 }

@@ -1,8 +1,10 @@
 package io.ringkv.cli.cluster;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.TlsFlags;
+import io.ringkv.client.Credentials;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
@@ -77,6 +79,9 @@ public final class BootstrapCommand extends RingKvTask {
     @Mixin
     private final TlsFlags tls = new TlsFlags();
 
+    @Mixin
+    private final CredentialOptions credentials = new CredentialOptions();
+
     @Override
     protected int run(Console console) throws InterruptedException {
         List<HostPort> addresses = HostPort.parseList(managers);
@@ -86,9 +91,11 @@ public final class BootstrapCommand extends RingKvTask {
                         .setShards(atLeast("--shards", shards, 0))
                         .setReplicationFactor(atLeast("--replication-factor", replicationFactor, 0)));
         addresses.forEach(address -> request.addManagerAddresses(address.toString()));
+        String authorization =
+                credentials.resolve(context()).map(Credentials::authorization).orElse(null);
         try (EventLoops loops = ClientTls.apply(
                         tls.resolve(context().environment()), () -> EventLoops.start(1, "ringkv-bootstrap"));
-                ChannelCache channels = new ChannelCache(loops, CHANNELS_MAX)) {
+                ChannelCache channels = new ChannelCache(loops.withAuthorization(() -> authorization), CHANNELS_MAX)) {
             print(console, ask(channels, addresses, request.build(), console));
         }
         return 0;

@@ -82,6 +82,7 @@ public final class DoctorCommand extends ClientCommand {
             Map<String, ProcessIdentity> managers = managers(view);
             List<DoctorFinding> findings = new ArrayList<>(ClusterChecks.of(view, suspicions(client), managers));
             findings.addAll(TlsChecks.of(view, managers).findings(Instant.now()));
+            findings.addAll(AccessChecks.of(view.status().getSignIn()));
             return findings;
         } catch (RingKvException e) {
             return List.of(DoctorFinding.failure(

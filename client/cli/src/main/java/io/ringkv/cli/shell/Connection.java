@@ -1,6 +1,7 @@
 package io.ringkv.cli.shell;
 
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.Credentials;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
@@ -19,6 +20,7 @@ public final class Connection implements AutoCloseable {
     private final ClientOptions.Builder options;
     private final Duration timeout;
     private final Optional<TlsOptions> tls;
+    private final Optional<Credentials> credentials;
     private volatile String endpoints;
     private volatile @Nullable RingKvClient client;
 
@@ -37,6 +39,7 @@ public final class Connection implements AutoCloseable {
         this.options = options;
         this.timeout = timeout;
         this.tls = options.build().tls();
+        this.credentials = options.build().credentials();
         this.endpoints = endpointsOf(options.build());
         this.client = client;
     }
@@ -52,6 +55,10 @@ public final class Connection implements AutoCloseable {
 
     Optional<TlsOptions> tls() {
         return tls;
+    }
+
+    Optional<Credentials> credentials() {
+        return credentials;
     }
 
     Duration timeout() {

@@ -2,6 +2,7 @@ package io.ringkv.cli.shell;
 
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.ConnectionOptions;
+import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.Main;
 import io.ringkv.cli.TlsFlags;
 import io.ringkv.cli.output.ByteText;
@@ -157,6 +158,9 @@ final class Interpreter {
             Map<String, String> environment = new HashMap<>(context.environment());
             environment.put(ConnectionOptions.ENDPOINTS_VARIABLE, connection.endpoints());
             TlsFlags.export(connection.tls(), environment);
+            connection
+                    .credentials()
+                    .ifPresent(own -> environment.put(CredentialOptions.AUTHORIZATION_VARIABLE, own.authorization()));
             commands = Main.commandLine(new CliContext(
                     inputIsFree ? context.in() : noInput,
                     new UntilCancelled(context.out(), true),
@@ -170,10 +174,11 @@ final class Interpreter {
         return commands;
     }
 
-    /** A command gets its own client if it names another cluster, or wants several, as benchmarks do. */
+    /** A command gets its own client if it names another cluster or user, or wants several, as benchmarks do. */
     private RingKvClient client(ClientOptions options) {
         if (Connection.endpointsOf(options).equals(connection.endpoints())
                 && options.tls().equals(connection.tls())
+                && options.credentials().equals(connection.credentials())
                 && options.eventLoops().isEmpty()) {
             return connection.client();
         }

@@ -139,6 +139,14 @@ public final class WaitCommand extends ClientCommand {
         }
     }
 
+    /** Waiting does not help against wrong credentials. */
+    private static String unlessRefused(RingKvException failure) {
+        if (failure.code() == ErrorCode.UNAUTHENTICATED || failure.code() == ErrorCode.PERMISSION_DENIED) {
+            throw failure;
+        }
+        return String.valueOf(failure.getMessage());
+    }
+
     private void report(Console console, long millis) {
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
@@ -161,7 +169,7 @@ public final class WaitCommand extends ClientCommand {
             String joining = joining(view);
             return joining != null ? joining : condition.missing(view, requestTimeout);
         } catch (RingKvException e) {
-            return String.valueOf(e.getMessage());
+            return unlessRefused(e);
         }
     }
 
@@ -175,7 +183,7 @@ public final class WaitCommand extends ClientCommand {
                     .findFirst()
                     .orElse(null);
         } catch (RingKvException e) {
-            return String.valueOf(e.getMessage());
+            return unlessRefused(e);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.client.connection;
 
 import io.grpc.ManagedChannel;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -137,6 +138,15 @@ public final class ServerLinks implements Transport {
     public Optional<ManagedChannel> channel(ServerId server) {
         Link link = links.get(server);
         return Optional.ofNullable(link == null || link.connection == null ? null : link.connection.channel());
+    }
+
+    /** Ends all connections; the next requests open new ones. */
+    public void disconnect() {
+        for (Link link : List.copyOf(links.values())) {
+            if (link.connection != null) {
+                link.connection.end(new RingKvException(ErrorCode.CONNECTION_LOST, "The client has new credentials"));
+            }
+        }
     }
 
     /** Ends all connections; nothing can be sent any more. */

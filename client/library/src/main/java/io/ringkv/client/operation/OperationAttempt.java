@@ -107,6 +107,9 @@ final class OperationAttempt extends Attempt {
                 .setIncarnation(record.incarnation())
                 .setRangeEpoch(record.rangeEpoch())
                 .setBudgetMillis(operation.budgetMillis(nowNanos, kind != Kind.OPERATION));
+        if (kind == Kind.OPERATION && operation.caller != null) {
+            request.setOnBehalfOf(operation.caller);
+        }
         ShardSession<PendingOperation> session = operation.session;
         if (session == null) {
             addRead(request);

@@ -10,6 +10,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.rpc.Failure;
+import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -102,6 +103,10 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     /** The fault that each server named in its last reply; null until one does. */
     private @Nullable Map<ServerId, Failure> faults;
 
+    /** For whom a member sends it; null if it is the client's own. */
+    @Nullable
+    OnBehalfOf caller;
+
     /** For subclasses. */
     protected PendingOperation(OperationRequest request) {
         this.request = request;
@@ -112,6 +117,11 @@ public abstract class PendingOperation extends TimerWheel.Entry {
 
     /** Called when the request has failed. */
     protected abstract void failed(RingKvException failure);
+
+    /** Called before it is submitted. */
+    public final void setCaller(@Nullable OnBehalfOf other) {
+        caller = other;
+    }
 
     /** Starts the timeout. Called on the caller's thread. */
     void start(long nowNanos) {

@@ -1,5 +1,7 @@
 package io.ringkv.client.wiring;
 
+import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.netty.channel.EventLoop;
 import io.ringkv.client.ClientOptions;
@@ -23,6 +25,8 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.rpc.OnBehalfOf;
+import io.ringkv.rpc.support.AuthHeaders;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import java.security.SecureRandom;
@@ -35,6 +39,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /** Creates, connects and closes the components of one client. */
 public final class ClientCore {
@@ -45,26 +50,33 @@ public final class ClientCore {
     private final EventLoops loops;
     private final boolean ownsLoops;
     private final EventLoopThread loop;
-    private final ShardRouter router = new ShardRouter();
+    private final ShardRouter router;
     private final ServerLinks links;
     private final MapSubscription subscription;
     private final OperationRunner runner;
     private final SessionCloser closer;
     private final boolean closesSessions;
-    private final AtomicBoolean closed = new AtomicBoolean();
+    private final AtomicBoolean closed;
+    private final @Nullable OnBehalfOf caller;
     private final PendingFutures answers;
     private final RandomGenerator random;
 
     private ClientCore(ClientOptions options, EventLoops loops, RandomGenerator random, ClientId client) {
         this.loops = loops;
         this.random = random;
+        this.router = new ShardRouter();
+        this.closed = new AtomicBoolean();
+        this.caller = null;
         this.ownsLoops = options.eventLoops().isEmpty();
         this.closesSessions = !options.oneShot();
         // One loop even if there are several: connections, callbacks and state then share a thread.
         EventLoop thread = loops.next();
         this.loop = new EventLoopThread(thread, NanoClock.system());
         this.answers = new PendingFutures(loop);
-        Connector connector = address -> Channels.open(address, loops, thread);
+        EventLoops signedIn = options.credentials()
+                .map(credentials -> loops.withAuthorization(credentials::authorization))
+                .orElse(loops);
+        Connector connector = address -> Channels.open(address, signedIn, thread);
         this.links = new ServerLinks(
                 loop,
                 connector,
@@ -91,6 +103,37 @@ public final class ClientCore {
         this.closer = new SessionCloser(loop, links, router, sessions);
     }
 
+    private ClientCore(ClientCore shared, OnBehalfOf caller) {
+        this.loops = shared.loops;
+        this.random = shared.random;
+        this.ownsLoops = shared.ownsLoops;
+        this.loop = shared.loop;
+        this.router = shared.router;
+        this.links = shared.links;
+        this.subscription = shared.subscription;
+        this.runner = shared.runner;
+        this.closer = shared.closer;
+        this.closesSessions = shared.closesSessions;
+        this.closed = shared.closed;
+        this.answers = shared.answers;
+        this.caller = caller;
+    }
+
+    /** A view of the same components that sends its requests for another caller, and cannot close them. */
+    public ClientCore onBehalfOf(OnBehalfOf other) {
+        return new ClientCore(this, other);
+    }
+
+    /** The channel, with the caller's name on each call if this is such a view. */
+    public Channel forCaller(Channel channel) {
+        return caller == null ? channel : ClientInterceptors.intercept(channel, AuthHeaders.forwarding(caller, null));
+    }
+
+    /** Ends the connections to the servers; requests in flight are retried. Any thread. */
+    public void reconnect() {
+        runIfOpen(links::disconnect);
+    }
+
     /** Puts a client together and starts it. */
     public static ClientCore start(ClientOptions options) {
         SecureRandom secure = new SecureRandom();
@@ -111,6 +154,7 @@ public final class ClientCore {
      */
     public void submit(PendingOperation operation) {
         checkOpen();
+        operation.setCaller(caller);
         runner.submit(operation);
     }
 
@@ -226,7 +270,7 @@ public final class ClientCore {
 
     /** Closes the client and waits at most 1 s. Does not wait when called on the event loop. */
     public void close() {
-        if (!closed.compareAndSet(false, true)) {
+        if (caller != null || !closed.compareAndSet(false, true)) {
             return;
         }
         CountDownLatch done = new CountDownLatch(1);

@@ -90,6 +90,8 @@ public enum ErrorCode {
     SHARD_NOT_FOUND(203, "No shard has this number.", "Run ringkv shard list to see all shards."),
     MANAGER_NOT_FOUND(204, "No manager has this id or label.", "Run ringkv manager list to see all managers."),
     LEASE_ENDED(205, "The lease has expired, was revoked or never existed.", "Grant a new lease."),
+    USER_NOT_FOUND(210, "No user has this name.", "Run ringkv user list to see all users."),
+    ROLE_NOT_FOUND(211, "No role has this name.", "Run ringkv role list to see all roles."),
 
     CONDITION_FAILED(300, "A condition of the request does not hold.", "Read the current state before trying again."),
     VALUE_MISMATCH(301, "The key does not have the expected value.", "Read the key before trying again."),
@@ -195,6 +197,9 @@ public enum ErrorCode {
             "The server has reached its limit of 10000 watches.",
             "Watch a prefix instead of many keys, or add servers."),
     TOO_MANY_LEASES(610, "The shard has reached its limit of 100000 leases.", "Attach several keys to one lease."),
+    SIGN_IN_THROTTLED(
+            620, "Too many sign-ins have failed.", "Check the credentials, and retry after the suggested delay."),
+    SIGN_IN_PENDING(621, "The password is still being checked.", "Retry after the suggested delay."),
     TOO_MANY_IDEMPOTENCY_KEYS(
             675,
             "The shard has no room for the result of another write with an idempotency key.",
@@ -316,6 +321,11 @@ public enum ErrorCode {
             ExitCode.REMOVED,
             "This manager was removed from the cluster.",
             "To rejoin as a new manager, start it with an empty data directory and --join."),
+    UNAUTHENTICATED(
+            1010,
+            "The request has no valid credentials.",
+            "Sign in with a password, a token or a client certificate; see docs/users.md."),
+    PERMISSION_DENIED(1011, "The user lacks the right to do this.", "Ask an admin to grant the right."),
 
     INTERNAL(1100, "An internal error occurred.", "Report it and include the log of the process."),
     SNAPSHOT_CORRUPT(

@@ -46,6 +46,7 @@ public final class Channels {
         return (loops.tls() == null ? builder.usePlaintext() : builder.sslContext(loops.tls()))
                 .directExecutor()
                 .disableRetry()
+                .intercept(loops.interceptors())
                 // A proxy configured for the JVM is meant for the web.
                 .proxyDetector(target -> null)
                 .eventLoopGroup(where)

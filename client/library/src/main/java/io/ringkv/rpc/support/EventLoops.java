@@ -1,5 +1,6 @@
 package io.ringkv.rpc.support;
 
+import io.grpc.ClientInterceptor;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
@@ -9,7 +10,10 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
+import io.ringkv.rpc.OnBehalfOf;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,13 +30,19 @@ public final class EventLoops implements AutoCloseable {
     private final EventLoopGroup group;
     private final ChannelFactory<NioSocketChannel> connections;
     private final @Nullable SslContext tls;
+    private final List<ClientInterceptor> interceptors;
 
     private EventLoops(EventLoopGroup group, ChannelFactory<NioSocketChannel> connections) {
-        this(group, connections, null);
+        this(group, connections, null, List.of());
     }
 
-    private EventLoops(EventLoopGroup group, ChannelFactory<NioSocketChannel> connections, @Nullable SslContext tls) {
+    private EventLoops(
+            EventLoopGroup group,
+            ChannelFactory<NioSocketChannel> connections,
+            @Nullable SslContext tls,
+            List<ClientInterceptor> interceptors) {
         this.tls = tls;
+        this.interceptors = interceptors;
         this.group = group;
         this.connections = connections;
     }
@@ -65,6 +75,25 @@ public final class EventLoops implements AutoCloseable {
         return new EventLoops(group, NioSocketChannel::new);
     }
 
+    /**
+     * The same loops, for channels that send an {@code authorization} header. Closing either closes both.
+     *
+     * @param authorization asked at each call; null means no header
+     */
+    public EventLoops withAuthorization(Supplier<@Nullable String> authorization) {
+        return new EventLoops(group, connections, tls, List.of(AuthHeaders.authorizing(authorization)));
+    }
+
+    /** The same loops, for channels whose calls are anonymous even if they present a member's certificate. */
+    public EventLoops withoutMembership() {
+        return new EventLoops(
+                group, connections, tls, List.of(AuthHeaders.forwarding(OnBehalfOf.getDefaultInstance(), null)));
+    }
+
+    List<ClientInterceptor> interceptors() {
+        return interceptors;
+    }
+
     /** Returns all loops, for a server or for channels that may use any of them. */
     public EventLoopGroup group() {
         return group;
@@ -95,7 +124,7 @@ public final class EventLoops implements AutoCloseable {
      * instead.
      */
     public EventLoops withTls(SslContext context) {
-        return new EventLoops(group, connections, context);
+        return new EventLoops(group, connections, context, interceptors);
     }
 
     @Nullable

@@ -3,6 +3,7 @@ package io.ringkv.process.rpc;
 import com.google.protobuf.ByteString;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -16,6 +17,7 @@ import io.ringkv.rpc.GetStatusRequest;
 import io.ringkv.rpc.IdentifyRequest;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.ShardMapUpdate;
+import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.WatchShardMapRequest;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.Unary;
@@ -100,7 +102,14 @@ public abstract class ClusterServiceBase extends ClusterGrpc.ClusterImplBase imp
             reply.onError(FailureStatus.toStatus(e));
             return;
         }
-        Unary.answer(status(request), reply);
+        Caller caller = Caller.current();
+        SignInStatus signIn = caller == null ? null : caller.status();
+        Unary.answer(
+                status(request)
+                        .thenApply(status -> signIn == null
+                                ? status
+                                : status.toBuilder().setSignIn(signIn).build()),
+                reply);
     }
 
     /**

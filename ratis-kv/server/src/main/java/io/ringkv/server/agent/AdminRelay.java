@@ -1,6 +1,8 @@
 package io.ringkv.server.agent;
 
+import io.grpc.ClientInterceptor;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -80,10 +82,11 @@ public final class AdminRelay extends AdminGrpc.AdminImplBase {
             return CompletableFuture.failedFuture(
                     new RingKvException(ErrorCode.NOT_MANAGER_LEADER, "This is a KV server"));
         }
+        ClientInterceptor caller = Caller.forwardingCurrent();
         return agent.managers()
                 .thenCompose(managers -> ask(
                         managers.iterator(),
-                        question,
+                        manager -> question.apply(manager.withInterceptors(caller)),
                         new RingKvException(ErrorCode.MANAGER_UNAVAILABLE, "This server has not found a manager yet")));
     }
 

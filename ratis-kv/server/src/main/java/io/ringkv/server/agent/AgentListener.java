@@ -3,6 +3,7 @@ package io.ringkv.server.agent;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ServerRecord;
+import io.ringkv.rpc.AccessRules;
 
 /** Callbacks to the owner of a {@link ManagerAgent}. Called on the agent's thread; they may write to disk. */
 public interface AgentListener {
@@ -14,6 +15,21 @@ public interface AgentListener {
      * @param server the record as registered, with its label
      */
     void joined(ClusterId cluster, ServerRecord server);
+
+    /** The version of the access rules that the server has stored. */
+    default long accessVersion() {
+        return 0;
+    }
+
+    /**
+     * The leading manager has answered. Called before {@link #joined} and before instructions are passed on.
+     *
+     * @param rules of version 0 if it has no newer ones
+     * @return whether the rules in force are stored
+     */
+    default boolean accessHeard(AccessRules rules) {
+        return true;
+    }
 
     /** The cluster has permanently rejected this server, and the agent has stopped. */
     void refused(RingKvException reason);

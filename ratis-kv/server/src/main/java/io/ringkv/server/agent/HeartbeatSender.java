@@ -12,6 +12,7 @@ import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.GetShardMapReply;
 import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.HeartbeatReply;
+import io.ringkv.rpc.HeartbeatRequest;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.RegisterReply;
 import io.ringkv.rpc.support.FailureStatus;
@@ -150,7 +151,7 @@ final class HeartbeatSender {
         if (phase != Phase.REPORTING || manager == null || cluster == null) {
             return CompletableFuture.completedFuture(null);
         }
-        return calls.heartbeat(manager, reports.heartbeat(cluster, true)).handle((reply, failure) -> null);
+        return calls.heartbeat(manager, heartbeat(cluster)).handle((reply, failure) -> null);
     }
 
     private void step() {
@@ -249,6 +250,11 @@ final class HeartbeatSender {
             redirected(ShardMapMessages.fromMessage(reply.getLeader()));
         } else {
             ClusterId joined = IdMessages.clusterId(reply.getClusterId());
+            if (!listener.accessHeard(reply.getAccessRules()) && cluster == null) {
+                // Once it has joined, it could restart without them.
+                plan(settings.retryMaxMillis());
+                return;
+            }
             listener.joined(joined, ShardMapMessages.fromMessage(reply.getServer()));
             cluster = joined;
             succeeded();
@@ -267,10 +273,13 @@ final class HeartbeatSender {
             plan(backoff.failed());
             return;
         }
-        call(
-                calls.heartbeat(manager, reports.heartbeat(cluster, isStopping)),
-                this::reported,
-                failure -> callFailed(manager, failure));
+        call(calls.heartbeat(manager, heartbeat(cluster)), this::reported, failure -> callFailed(manager, failure));
+    }
+
+    private HeartbeatRequest heartbeat(ClusterId joined) {
+        return reports.heartbeat(joined, isStopping).toBuilder()
+                .setAccessVersion(listener.accessVersion())
+                .build();
     }
 
     private void reported(HeartbeatReply reply) {
@@ -284,6 +293,7 @@ final class HeartbeatSender {
             plan(backoff.failed());
         } else {
             succeeded();
+            boolean confirmsRules = listener.accessHeard(reply.getAccessRules()) && reply.hasAccessRules();
             reports.answered(reply);
             ringEpochHeard.accept(reply.getRingEpoch());
             for (Instruction instruction : reply.getInstructionsList()) {
@@ -291,7 +301,7 @@ final class HeartbeatSender {
             }
             fastHeartbeatsLeft =
                     reply.getInstructionsCount() > 0 ? FAST_HEARTBEATS : Math.max(0, fastHeartbeatsLeft - 1);
-            plan(fastHeartbeatsLeft > 0 ? settings.fastHeartbeatMillis() : settings.heartbeatMillis());
+            plan(fastHeartbeatsLeft > 0 || confirmsRules ? settings.fastHeartbeatMillis() : settings.heartbeatMillis());
         }
     }
 

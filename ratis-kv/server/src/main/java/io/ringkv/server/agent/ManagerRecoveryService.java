@@ -2,6 +2,7 @@ package io.ringkv.server.agent;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import io.ringkv.auth.AccessControl;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -46,11 +47,17 @@ public final class ManagerRecoveryService extends ManagerRecoveryGrpc.ManagerRec
     private final ReplicaHost host;
     private final ReplicaLedger ledger;
     private final ShardMapPublisher maps;
+    private final AccessControl access;
     private final ExecutorService worker = new ThreadPoolExecutor(
             0, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(QUEUED_MAX), Threads.named("manager-recovery"));
 
     public ManagerRecoveryService(
-            Supplier<ProcessIdentity> identity, ReplicaHost host, ReplicaLedger ledger, ShardMapPublisher maps) {
+            Supplier<ProcessIdentity> identity,
+            ReplicaHost host,
+            ReplicaLedger ledger,
+            ShardMapPublisher maps,
+            AccessControl access) {
+        this.access = access;
         this.identity = identity;
         this.host = host;
         this.ledger = ledger;
@@ -68,6 +75,7 @@ public final class ManagerRecoveryService extends ManagerRecoveryGrpc.ManagerRec
                     .setVersion(self.getVersion())
                     .setLevelHighest(FeatureLevel.HIGHEST)
                     .setManagerTerm(before)
+                    .setAccessRules(access.rules())
                     .setRingEpoch(ringEpoch())
                     .addAllReplicas(host.reports().stream().map(this::replica).toList())
                     .build();

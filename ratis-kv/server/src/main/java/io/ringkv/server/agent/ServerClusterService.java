@@ -1,5 +1,7 @@
 package io.ringkv.server.agent;
 
+import io.grpc.ClientInterceptor;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ShardMap;
@@ -60,20 +62,23 @@ public final class ServerClusterService extends ClusterServiceBase {
         long timeoutMillis = RelayTimeout.millis();
         CompletionStage<List<HostPort>> managers =
                 request.getLocal() ? CompletableFuture.completedFuture(List.of()) : agent.managers();
-        return managers.thenCompose(addresses -> ask(addresses.iterator(), timeoutMillis));
+        ClientInterceptor caller = Caller.forwardingCurrent();
+        return managers.thenCompose(addresses -> ask(addresses.iterator(), caller, timeoutMillis));
     }
 
     /** Asks one manager after the other; each of them passes the question on to the leader. */
-    private CompletionStage<ClusterStatus> ask(Iterator<HostPort> managers, long timeoutMillis) {
+    private CompletionStage<ClusterStatus> ask(
+            Iterator<HostPort> managers, ClientInterceptor caller, long timeoutMillis) {
         if (!managers.hasNext()) {
             return ownView();
         }
         ClusterGrpc.ClusterStub stub = ClusterGrpc.newStub(channels.to(managers.next()))
+                .withInterceptors(caller)
                 .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
         return Unary.call(stub::getStatus, GetStatusRequest.getDefaultInstance())
                 .handle((status, failure) -> failure == null
                         ? CompletableFuture.<ClusterStatus>completedStage(status)
-                        : ask(managers, timeoutMillis))
+                        : ask(managers, caller, timeoutMillis))
                 .thenCompose(next -> next);
     }
 

@@ -5,6 +5,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -25,6 +26,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +55,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private final OutboundFrames out;
     private final SessionOwnership ownership = new SessionOwnership();
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
+    private final @Nullable Caller caller = Caller.current();
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final AtomicInteger unanswered = new AtomicInteger();
     private final AtomicLong unansweredBytes = new AtomicLong();
@@ -121,6 +124,11 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     @Override
     public void onReady() {
         flush();
+    }
+
+    @Override
+    public @Nullable Caller caller() {
+        return caller;
     }
 
     @Override

@@ -1,13 +1,20 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.auth.Caller;
 import io.ringkv.server.batch.ReplyTarget;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.RequestHeader;
+import org.jspecify.annotations.Nullable;
 
 /** The destination of replies: a batch stream or a unary call. All methods may be called by any thread. */
 public interface ReplySink extends ReplyTarget {
     /** Who asks, for fairness between clients; compared by equals. */
     Object client();
+
+    /** Whose rights apply; null on a port without access control. */
+    default @Nullable Caller caller() {
+        return null;
+    }
 
     /** Buffers a reply; {@link #flush} sends it. Dropped when the caller is gone. */
     void send(RequestHeader request, EncodedReply answer);

@@ -1,5 +1,7 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.auth.Caller;
+import io.ringkv.auth.rules.Rights;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -10,6 +12,8 @@ import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.frontend.access.Ownership;
+import io.ringkv.server.frontend.access.RequestAccess;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
@@ -102,11 +106,14 @@ final class RequestDispatcher {
         if (notServing != null) {
             return notServing;
         }
+        Caller caller = exchange.sink().caller();
+        Rights rights = RequestAccess.signIn(caller, type, request);
         Refusal invalid = RequestChecks.checkHeader(request, type);
         if (invalid != null) {
             return invalid;
         }
         OperationBody body = OperationBody.read(type, request);
+        RequestAccess.check(caller, rights, type, request, body);
         ShardReplica replica = host.replica(new ShardId(request.shard));
         if (replica == null) {
             return noReplica(request);
@@ -130,14 +137,18 @@ final class RequestDispatcher {
                             request);
         }
         if (RequestChecks.isRead(type)) {
+            exchange.readAllowed(body, rights);
             reads.start(exchange, replica, body);
             return null;
         }
-        return admitWrite(exchange, type, replica, body);
+        if (caller != null) {
+            Ownership.bind(caller, type, request);
+        }
+        return admitWrite(exchange, type, replica, body, rights);
     }
 
     private @Nullable Refusal admitWrite(
-            Exchange exchange, OperationType type, ShardReplica replica, OperationBody body) {
+            Exchange exchange, OperationType type, ShardReplica replica, OperationBody body, Rights rights) {
         RequestHeader request = exchange.request();
         if (!replica.serving()) {
             return notLeading(replica, request);
@@ -146,12 +157,17 @@ final class RequestDispatcher {
         long session;
         try {
             meta = replica.reader().meta();
-            session = SessionOwnership.sessionOf(request, replica.reader());
+            session = SessionOwnership.sessionOf(
+                    request, replica.reader(), exchange.sink().caller(), rights);
         } catch (EngineClosedException e) {
             return ReadExecutor.notServing(replica);
         }
         if (meta == null) {
             return Refusal.of(ErrorCode.LEADER_NOT_READY, "The first entry of the shard is not applied yet");
+        }
+        Refusal early = SessionOwnership.checkLevel(exchange.sink().caller(), meta.level());
+        if (early != null) {
+            return early;
         }
         LogOperationType logType = RequestChecks.logType(type);
         Refusal refusal = checkWrite(logType, body, meta);

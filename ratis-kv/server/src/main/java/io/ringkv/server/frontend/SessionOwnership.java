@@ -1,8 +1,14 @@
 package io.ringkv.server.frontend;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.auth.Caller;
+import io.ringkv.auth.rules.Rights;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.shard.SessionIds;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +46,29 @@ final class SessionOwnership {
      * sender's. That includes a session that is unknown now, because an entry in flight may open it for another client.
      * The refusal comes from the log, since a deposed leader does not know the newest sessions.
      */
-    static long sessionOf(RequestHeader request, ShardReader state) {
+    static long sessionOf(RequestHeader request, ShardReader state, @Nullable Caller caller, Rights rights) {
+        if (caller != null
+                && !rights.user().isEmpty()
+                && !caller.claim().user().isEmpty()
+                && request.session != SessionIds.NONE
+                && !Ownership.owns(caller.tag(), state.sessionOwner(request.session))) {
+            return SessionIds.NONE;
+        }
+        return sessionOf(request, state);
+    }
+
+    /** A server of the first release would open another session for the same write, because it ignores the user. */
+    static @Nullable Refusal checkLevel(@Nullable Caller caller, int level) {
+        if (level > FeatureLevel.LOWEST || caller == null || !caller.claim().needsHash()) {
+            return null;
+        }
+        return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                .sentence("A write with a password or token needs feature level 2")
+                .advice("Run ringkv cluster upgrade, or connect without credentials")
+                .build());
+    }
+
+    private static long sessionOf(RequestHeader request, ShardReader state) {
         if (request.session == SessionIds.NONE || SessionIds.isClientBound(request.session)) {
             return request.session;
         }

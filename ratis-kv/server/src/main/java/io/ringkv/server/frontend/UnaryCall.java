@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.auth.Caller;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.rpc.ArrivingMessage;
@@ -37,6 +38,7 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     private final ClientStreams streams;
     private final UnreadReplyBudget unreadReplies;
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
+    private final @Nullable Caller caller = Caller.current();
     private final Object client;
     private volatile boolean open = true;
     // Only on the loop.
@@ -162,6 +164,11 @@ final class UnaryCall extends ServerCall.Listener<byte[]> implements ReplySink {
     @Override
     public void onComplete() {
         open = false;
+    }
+
+    @Override
+    public @Nullable Caller caller() {
+        return caller;
     }
 
     @Override

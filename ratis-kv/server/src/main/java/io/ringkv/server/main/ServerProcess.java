@@ -3,6 +3,7 @@ package io.ringkv.server.main;
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
+import io.ringkv.auth.AccessControl;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.ErrorCode;
@@ -32,6 +33,7 @@ import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.Traffic;
 import io.ringkv.rpc.Vitals;
@@ -131,6 +133,7 @@ public final class ServerProcess implements AutoCloseable {
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
     private final ShardMapPublisher maps = new ShardMapPublisher();
     private final DataDirectory<ServerIdentity> directory;
+    private final AccessControl access;
     private final ProcessAddresses addresses;
     private final RatisReplicaHost host;
     private final DiskWatch disk;
@@ -149,6 +152,7 @@ public final class ServerProcess implements AutoCloseable {
         this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
         this.directory = closing.add(DataDirectory.open(
                 config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
+        this.access = closing.add(new AccessControl(directory.path(), true, clock, wallClock));
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
@@ -190,7 +194,8 @@ public final class ServerProcess implements AutoCloseable {
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
         new DirectoryWatch(directory.path()).start(timer, this::fail);
-        ChannelCache channels = closing.add(new ChannelCache(loops, CHANNELS_MAX));
+        ChannelCache channels =
+                closing.add(new ChannelCache(loops.withAuthorization(access::memberAuthorization), CHANNELS_MAX));
         ProvenFreshness freshness =
                 new ProvenFreshness(host, barrier, new GrpcLeaderRevisionClient(maps, channels), clock);
         Threads.repeat(timer, freshness::tick, config.freshnessMillis());
@@ -199,19 +204,28 @@ public final class ServerProcess implements AutoCloseable {
         closing.add(this::stopServing);
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
-        this.gateway = openGateway(loops, channels);
+        this.gateway = openGateway(loops);
         startUpkeep();
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
-        clientListener.serve(
+        serveClients(clientListener, loops, clusterService, channels, timer);
+        agent.start();
+    }
+
+    private void serveClients(
+            Listener listener,
+            EventLoops loops,
+            ServerClusterService clusterService,
+            ChannelCache channels,
+            ScheduledThreadPoolExecutor timer) {
+        listener.serve(access.guard(
                 kv.bind(),
                 health.bindService(loops),
                 clusterService.bindService(),
                 new AdminRelay(agent, channels).bindService(),
                 new LossService(host.lossReports(), timer).bindService(),
                 agent.discoveryService(),
-                startCompaction().bindService());
-        agent.start();
+                startCompaction().bindService()));
     }
 
     /**
@@ -309,7 +323,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private void servePeers(Listener listener, EventLoops peerLoops, PeerContactTimes contacts) {
         listener.serve(
-                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps))
+                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps, access))
                         .bindService(),
                 new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked).bindService(),
                 host.node().replicationService(peerLoops.group()));
@@ -384,7 +398,7 @@ public final class ServerProcess implements AutoCloseable {
                 new Membership()));
     }
 
-    private Gateway openGateway(EventLoops loops, ChannelCache channels) throws IOException {
+    private Gateway openGateway(EventLoops loops) throws IOException {
         Gateway.Owner owner = new Gateway.Owner(
                 config.listenHost(),
                 HostPort.parse(addresses.client()),
@@ -396,10 +410,10 @@ public final class ServerProcess implements AutoCloseable {
                 tls);
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
         ServerHealth.addChecks(health, id(), maps, host, disk);
-        Gateway opened = closing.add(new Gateway(config.gateway(), owner));
+        Gateway opened = closing.add(new Gateway(config.gateway(), owner, access));
         closing.add(metrics).addSource(this::sample);
-        MetricsRoute.add(opened.routes(), metrics);
-        WebConsole.add(opened.routes(), opened::client, channels, this::label);
+        MetricsRoute.add(opened.routes(), metrics, access);
+        WebConsole.add(opened.routes(), opened::anonymousClient, opened.anonymousChannels(), this::label);
         opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
         closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
         return opened;
@@ -495,6 +509,11 @@ public final class ServerProcess implements AutoCloseable {
         return gateway;
     }
 
+    /** The access rules that it enforces. */
+    public AccessControl access() {
+        return access;
+    }
+
     /** Its metrics. */
     public ProcessMetrics metrics() {
         return metrics;
@@ -561,6 +580,18 @@ public final class ServerProcess implements AutoCloseable {
                 LOG.info("event=server-joined server={} label={} cluster={}", id(), server.label(), joined);
             }
             cluster = IdMessages.toBytes(joined);
+        }
+
+        @Override
+        public long accessVersion() {
+            return access.storedVersion();
+        }
+
+        @Override
+        public boolean accessHeard(AccessRules rules) {
+            access.enforce(rules);
+            access.confirm();
+            return access.store();
         }
 
         @Override

@@ -14,6 +14,7 @@ import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Answers LEASES, and finds the keys that a leader should expire. */
@@ -77,7 +78,7 @@ public final class ExpiryQueries {
     }
 
     /** Looks up or lists leases. Only the shard that owns a lease may report it as absent. */
-    public static QueryResult leases(ShardView view, LeasesOp operation, long now) {
+    public static QueryResult leases(ShardView view, LeasesOp operation, long now, Predicate<ByteString> isListed) {
         LeasesResult.Builder page = LeasesResult.newBuilder();
         for (ByteString id : operation.getLeasesList()) {
             if (!view.meta().range().contains(TxnMessages.tokenOf(id))) {
@@ -92,7 +93,7 @@ public final class ExpiryQueries {
                     page.getNext().isEmpty() && cursor.next() && cursor.key()[0] == InternalKey.LEASE;
                     step++) {
                 ByteString id = ByteString.copyFrom(InternalKey.userKey(cursor.key()));
-                add(page, view, id, cursor.record(), now);
+                add(page, view, id, isListed.test(id) ? cursor.record() : null, now);
                 page.setNext(step == Limits.MAX_GET_KEYS ? id : ByteString.EMPTY);
             }
         }

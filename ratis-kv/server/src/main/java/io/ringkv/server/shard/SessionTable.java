@@ -75,7 +75,7 @@ public final class SessionTable {
         return byId.get(id);
     }
 
-    /** A live view of the client of each session that is not {@linkplain SessionIds client-bound}, for any thread. */
+    /** A live view of the client of each session, for any thread. */
     public Map<Long, ClientId> owners() {
         return ownersView;
     }
@@ -185,9 +185,7 @@ public final class SessionTable {
     private void put(ClientSession session) {
         byId.put(session.id(), session);
         idByClient.put(session.client(), session.id());
-        if (!SessionIds.isClientBound(session.id())) {
-            owners.put(session.id(), session.client());
-        }
+        owners.put(session.id(), session.client());
     }
 
     private ClientSession beginChange(ClientSession session) {

@@ -63,8 +63,8 @@ class ExpiryOperationsTest {
     }
 
     private int living(LeasesOp.Builder operation) {
-        return ((LeasesResult) Objects.requireNonNull(
-                        ExpiryQueries.leases(shard, operation.build(), 0).body()))
+        return ((LeasesResult) Objects.requireNonNull(ExpiryQueries.leases(shard, operation.build(), 0, id -> true)
+                        .body()))
                 .getLeasesCount();
     }
 

@@ -40,6 +40,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -79,11 +80,19 @@ public final class AdminHandler {
      * @param controller null if this manager does not lead
      */
     public CompletionStage<ChangeReply> change(ChangeRequest request, @Nullable ClusterController controller) {
+        return change(request, controller, (state, leading) -> command(request, state, leading));
+    }
+
+    /** The same with another way to find the command, which may be null if there is nothing to do. */
+    public CompletionStage<ChangeReply> change(
+            ChangeRequest request,
+            @Nullable ClusterController controller,
+            BiFunction<ClusterState, ClusterController, @Nullable ClusterCommand> commands) {
         try {
             ClusterState state = log.state();
             ClusterIdCheck.check(state, IdMessages.optionalClusterId(request.getClusterId()), CLAIM);
             ClusterController leading = requireLeading(controller);
-            ClusterCommand command = command(request, state, leading);
+            ClusterCommand command = commands.apply(state, leading);
             if (command == null) {
                 return CompletableFuture.completedFuture(
                         ChangeReply.newBuilder().setRingEpoch(state.ringEpoch()).build());
@@ -148,6 +157,7 @@ public final class AdminHandler {
                             Answer plan = new Recovery(state, leading).plan(question.getRecovery());
                             yield () -> plan;
                         }
+                        case ACCESS -> () -> StateQueries.access(state, question.getAccess());
                         case QUESTION_NOT_SET ->
                             throw new RingKvException(
                                     ErrorCode.OPERATION_UNSUPPORTED,
@@ -215,8 +225,8 @@ public final class AdminHandler {
                                 request.getRecoverShard().getShard(),
                                 request.getRecoverShard().getAcceptLoss(),
                                 request.getRecoverShard().getSurvivor());
-            // MembershipAdminHandler handles changes of managers.
-            case ADD_MANAGER, REMOVE_MANAGER, CHANGE_NOT_SET ->
+            // MembershipAdminHandler handles changes of managers, and AccessDistribution those of access.
+            case ADD_MANAGER, REMOVE_MANAGER, CHANGE_ACCESS, CHANGE_NOT_SET ->
                 throw new RingKvException(
                         ErrorCode.OPERATION_UNSUPPORTED, "This manager does not support the requested change");
         };

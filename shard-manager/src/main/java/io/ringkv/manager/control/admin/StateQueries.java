@@ -1,5 +1,6 @@
 package io.ringkv.manager.control.admin;
 
+import io.ringkv.auth.rules.AccessText;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
@@ -10,6 +11,8 @@ import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.RecordedEvent;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.event.EventText;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessReport;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.HistoryEvent;
 import io.ringkv.rpc.OperationStatus;
@@ -118,5 +121,12 @@ public final class StateQueries {
     public static String label(ClusterState state, ServerId server) {
         RegisteredServer known = state.servers().get(server);
         return known == null ? server.toString() : known.record().label();
+    }
+
+    static Answer access(ClusterState state, AccessQuestion question) {
+        return Answer.newBuilder()
+                .setAccess(AccessReport.newBuilder()
+                        .setRules(AccessText.visible(state.access(), question.getWithHashes())))
+                .build();
     }
 }

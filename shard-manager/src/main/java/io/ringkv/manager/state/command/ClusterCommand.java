@@ -29,7 +29,8 @@ public sealed interface ClusterCommand
                 ForgetStandby,
                 StartManagerChange,
                 AdvanceManagerChange,
-                RecoverShard {
+                RecoverShard,
+                ChangeAccess {
 
     /**
      * Evaluates this command against the state. Never throws for a refusal, because every member applies, and may
@@ -126,5 +127,8 @@ public sealed interface ClusterCommand
 
         /** Recovers a shard from one replica, with data loss. */
         R recover(RecoverShard command);
+
+        /** Users, roles or authentication change. */
+        R changeAccess(ChangeAccess command);
     }
 }

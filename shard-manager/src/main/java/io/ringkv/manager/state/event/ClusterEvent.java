@@ -25,7 +25,8 @@ public sealed interface ClusterEvent
                 ManagerMoved,
                 StandbyForgotten,
                 ManagersChanged,
-                ShardRecovered {
+                ShardRecovered,
+                AccessChanged {
 
     /** The state after this event; epoch and history are the concern of {@link ClusterMachine}. */
     ClusterState foldInto(ClusterState state);
@@ -104,5 +105,8 @@ public sealed interface ClusterEvent
 
         /** A shard was recovered from one replica, with data loss. */
         R recovered(ShardRecovered event);
+
+        /** The access rules changed. */
+        R accessChanged(AccessChanged event);
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.manager.state.event;
 
+import io.ringkv.auth.rules.AccessText;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -172,6 +173,11 @@ public final class EventText implements ClusterEvent.Cases<String> {
             case BEGUN -> text + "; " + change.reason();
             case UNDOING, FAILED, DONE -> change.cause().isEmpty() ? text : text + "; " + change.cause();
         };
+    }
+
+    @Override
+    public String accessChanged(AccessChanged event) {
+        return "access rules: " + AccessText.of(event.command().change());
     }
 
     @Override

@@ -34,6 +34,7 @@ final class OperatingGuideTest {
             "docs/monitoring.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",
+            "docs/users.md",
             "docs/recovery.md",
             "docs/performance.md",
             "docs/reliability.md");

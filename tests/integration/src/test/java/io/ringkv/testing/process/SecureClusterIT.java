@@ -8,6 +8,7 @@ import io.ringkv.cli.Main;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.SourceTree;
 import io.ringkv.process.tls.CertificateAuthority;
+import io.ringkv.testing.cluster.EmbeddedCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -64,6 +65,28 @@ final class SecureClusterIT {
                 .issueClient("expired", "admin", Duration.ofDays(1));
         assertThat(ringkv("tls init --hosts 127.0.0.1 --dir " + root.resolve("other")).exitCode)
                 .isZero();
+        signInByCertificate();
+    }
+
+    /** Ends by disabling authentication, because the ports of the gateway accept no credentials. */
+    private static void signInByCertificate() {
+        new CertificateAuthority(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
+                .issueClient("eve", "eve", Duration.ofDays(1));
+        String eve = flags("--tls-", root.resolve("cluster/tls/eve").toString());
+        assertThat(ringkv("auth status").text).contains("You are admin, an admin, over TLS");
+        assertThat(ringkv("get k" + eve).text).contains("UNAUTHENTICATED");
+        Result added = ringkv("user add eve --no-password --certificate"
+                + flags("--tls-", root.resolve(MEMBER).toString()));
+        assertThat(added.exitCode).as(added.text).isZero();
+        EmbeddedCluster.await(
+                Duration.ofSeconds(60),
+                () -> ringkv("get k" + eve).text.contains("PERMISSION_DENIED"),
+                () -> "eve is unknown");
+        assertThat(ringkv("auth disable").exitCode).isZero();
+        EmbeddedCluster.await(
+                Duration.ofSeconds(60),
+                () -> ringkv("auth status").text.contains("All servers"),
+                () -> "a server is behind");
     }
 
     @AfterAll

@@ -3,7 +3,9 @@ package io.ringkv.testing.cluster;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.file.DurableFiles;
 import io.ringkv.manager.liveness.LivenessLimits;
@@ -67,6 +69,7 @@ public final class EmbeddedCluster implements AutoCloseable {
     private final Map<String, ServerProcess> servers = new LinkedHashMap<>();
     private final MemberLinks links = new MemberLinks();
     private @Nullable RingKvClient client;
+    private @Nullable Credentials admin;
     private String managerAddresses = "";
 
     private EmbeddedCluster(
@@ -129,7 +132,10 @@ public final class EmbeddedCluster implements AutoCloseable {
                 managers.values().stream()
                         .map(manager -> manager.self().clientAddress())
                         .toList());
-        ClusterBootstrap.run(managerAddresses, options, tls.client(), READY_TIMEOUT);
+        admin = ClusterAccess.storedMembership(directory.resolve("m1"));
+        if (admin == null) {
+            ClusterBootstrap.run(managerAddresses, options, tls.client(), READY_TIMEOUT);
+        }
         startTogether(servers, "s", options.servers(), this::startServer);
     }
 
@@ -210,10 +216,13 @@ public final class EmbeddedCluster implements AutoCloseable {
         return RingKvClient.connect(clientOptions().build());
     }
 
-    /** Returns a new builder with the endpoints and, if the cluster uses TLS, its CA and a client certificate. */
+    /** Returns a new builder with the endpoints and, if the cluster uses TLS, its CA and a client certificate. It has the admin's credentials, if any. */
     public ClientOptions.Builder clientOptions() {
         ClientOptions.Builder builder = ClientOptions.builder().endpoints(endpoints());
         tls.client().ifPresent(builder::tls);
+        if (admin != null) {
+            builder.credentials(admin);
+        }
         return builder;
     }
 
@@ -225,6 +234,43 @@ public final class EmbeddedCluster implements AutoCloseable {
     /** Sets the mode of a member from its next start on. */
     void setTlsMode(String name, TlsMode mode) {
         tls.setMode(name, mode);
+    }
+
+    /**
+     * Creates a new client without a certificate, which the caller must close.
+     *
+     * @param credentials null for an anonymous client
+     */
+    public RingKvClient newClient(@Nullable Credentials credentials) {
+        ClientOptions.Builder builder = ClientOptions.builder().endpoints(endpoints());
+        tls.client().ifPresent(files -> builder.tls(TlsOptions.trusting(files.ca())));
+        return RingKvClient.connect((credentials == null ? builder : builder.credentials(credentials)).build());
+    }
+
+    /**
+     * Adds the user {@code admin} and enables authentication. {@link #client} and {@link #newClient()} sign in as that
+     * user from now on; the earlier shared client is closed.
+     *
+     * @return the admin's credentials
+     */
+    public Credentials enableAuthentication() {
+        Credentials added = ClusterAccess.addUser(client(), "admin", List.of("admin"), READY_TIMEOUT);
+        admin = added;
+        client().close();
+        client = null;
+        ClusterAccess.enable(client(), READY_TIMEOUT);
+        return added;
+    }
+
+    /**
+     * Adds a user, and a role of the same name that may read and write keys with these prefixes. All servers must be
+     * running; they know the user when this returns.
+     *
+     * @return the user's credentials
+     */
+    public Credentials addUser(String name, String... prefixes) {
+        ClusterAccess.addRole(client(), name, List.of(prefixes), READY_TIMEOUT);
+        return ClusterAccess.addUser(client(), name, List.of(name), READY_TIMEOUT);
     }
 
     /** Returns the running server with this name. The internals reached through it are not a stable API. */

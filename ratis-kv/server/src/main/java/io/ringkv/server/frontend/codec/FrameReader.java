@@ -6,6 +6,7 @@ import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.Hello;
+import io.ringkv.rpc.OnBehalfOf;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -141,6 +142,8 @@ public final class FrameReader {
             case 12 << 3 -> header.budgetMillis = in.readUInt32();
             case 13 << 3 -> header.consistency = in.readEnum();
             case 14 << 3 -> header.minimumRevision = in.readUInt64();
+            case 30 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED ->
+                header.onBehalfOf = OnBehalfOf.parseFrom(in.readByteArray());
             case 15 << 3 -> header.keyspace = in.readUInt64();
             case 17 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED -> header.hasRequestKey = in.readByteArray().length > 0;
             default -> skip(tag);

@@ -100,6 +100,15 @@ public final class OperationBody {
         return keyCount;
     }
 
+    /** Where a key begins in the frame. */
+    public int keyOffset(int index) {
+        return keys[2 * index];
+    }
+
+    public int keyLength(int index) {
+        return keys[2 * index + 1];
+    }
+
     /** A copy of one key. */
     public byte[] key(int index) {
         int offset = keys[2 * index];

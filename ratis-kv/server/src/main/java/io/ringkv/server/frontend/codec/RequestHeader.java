@@ -2,13 +2,14 @@ package io.ringkv.server.frontend.codec;
 
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.server.frontend.FrameLease;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The header fields of a received {@code Request}, and the position of its unparsed body in the frame.
  *
- * <p>Filled in by {@link FrameReader}; afterwards only the lease and the sender change.
+ * <p>Filled in by {@link FrameReader}; afterwards only the lease, the sender and the client id change.
  */
 public final class RequestHeader {
     public static final int CLIENT_ID_BYTES = 16;
@@ -28,6 +29,7 @@ public final class RequestHeader {
     public long minimumRevision;
     public long keyspace;
     public boolean hasRequestKey;
+    public @Nullable OnBehalfOf onBehalfOf;
 
     /** Bytes of the frame the body stands in. */
     public final byte[] frame;

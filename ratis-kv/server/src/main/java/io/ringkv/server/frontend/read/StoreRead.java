@@ -16,6 +16,7 @@ import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.frontend.RangeCheck;
 import io.ringkv.server.frontend.RedirectHints;
 import io.ringkv.server.frontend.Refusal;
+import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
@@ -117,7 +118,11 @@ final class StoreRead {
             return view -> HistoryQueries.versions(view, versions);
         }
         long now = read.replica().shardTimeMillis();
-        return view -> ExpiryQueries.leases(view, (LeasesOp) operation, now);
+        return view -> ExpiryQueries.leases(
+                view,
+                (LeasesOp) operation,
+                now,
+                id -> Ownership.mayUse(read.exchange().rights(), id));
     }
 
     private static @Nullable Found readHeap(ReadRequest read, ShardReader reader) {

@@ -66,7 +66,7 @@ public final class ExpiryOperations {
                 .setDeadlineMillis(changes.now() + operation.getTtlMillis())
                 .build();
         replace(keyOf(TxnMessages.leaseId(token, revision)), null, lease);
-        return OperationOutcome.ok(revision, 0);
+        return OperationOutcome.ok(revision, token.bits());
     }
 
     /** Renews or revokes a lease. */

@@ -1,0 +1,84 @@
+package io.ringkv.cli.access;
+
+import io.ringkv.cli.ClientCommand;
+import io.ringkv.cli.Console;
+import io.ringkv.cli.output.Table;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessReport;
+import io.ringkv.rpc.ChangeReply;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.Question;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Base class of the commands that change the access rules. */
+abstract class AccessCommand extends ClientCommand {
+
+    /** Has room for the password checks of several processes. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
+
+    @Override
+    protected final Duration defaultTimeout() {
+        return TIMEOUT;
+    }
+
+    @Override
+    protected final int run(RingKvClient client, Console console) throws Exception {
+        ChangeRequest request =
+                ChangeRequest.newBuilder().setChangeAccess(change()).build();
+        ChangeReply reply = client.admin().change(request, timeout()).get();
+        String token = newToken();
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put("changed", reply.getChanged());
+            document.put("notices", reply.getNoticesList());
+            if (token != null) {
+                document.put("token", token);
+            }
+            console.document(document);
+        } else {
+            console.line(token != null ? token : reply.getChanged() ? done() : "Nothing changed: " + unchanged());
+            reply.getNoticesList().forEach(console::warn);
+        }
+        return 0;
+    }
+
+    abstract AccessChange.Builder change();
+
+    /** What to print after a change. */
+    abstract String done();
+
+    /** Why there was nothing to change. */
+    String unchanged() {
+        return "that is already so.";
+    }
+
+    /** The token that {@link #change} has created, which is printed instead of a sentence. */
+    @Nullable
+    String newToken() {
+        return null;
+    }
+
+    static AccessReport report(RingKvClient client, Duration timeout) throws Exception {
+        Question question = Question.newBuilder()
+                .setAccess(AccessQuestion.getDefaultInstance())
+                .build();
+        return client.admin().ask(question, timeout).get().getAccess();
+    }
+
+    /** Prints one list as a table, or as a field of a JSON document. */
+    static int print(Console console, String field, List<?> objects, Table table) {
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put(field, objects);
+            console.document(document);
+        } else {
+            console.table(table);
+        }
+        return 0;
+    }
+}

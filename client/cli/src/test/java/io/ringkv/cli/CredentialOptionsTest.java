@@ -1,0 +1,72 @@
+package io.ringkv.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ringkv.client.Credentials;
+import io.ringkv.client.RingKvClient;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import picocli.CommandLine;
+
+final class CredentialOptionsTest {
+    @TempDir
+    @SuppressWarnings("NullAway.Init")
+    private Path home;
+
+    private Optional<Credentials> resolve(Map<String, String> variables, String... flags) {
+        ConnectionOptions connection = new ConnectionOptions();
+        CredentialOptions options = new CredentialOptions();
+        new CommandLine(CommandLine.Model.CommandSpec.create())
+                .addMixin("connection", connection)
+                .addMixin("credentials", options)
+                .parseArgs(flags);
+        Map<String, String> environment = new HashMap<>(variables);
+        environment.put("XDG_CONFIG_HOME", home.toString());
+        OutputStream out = OutputStream.nullOutputStream();
+        return connection.credentials(
+                options,
+                new CliContext(
+                        InputStream.nullInputStream(),
+                        out,
+                        out,
+                        environment,
+                        false,
+                        false,
+                        RingKvClient::connect,
+                        false));
+    }
+
+    @Test
+    void flagsPrecedeVariablesAndAPasswordStaysWithItsUser() throws IOException {
+        String file = Files.writeString(home.resolve("password"), "\uFEFF two words \r\n")
+                .toString();
+        Map<String, String> ann = Map.of("RINGKV_USER", "ann", "RINGKV_PASSWORD", "hers");
+
+        assertThat(resolve(Map.of())).isEmpty();
+        assertThat(resolve(ann)).contains(Credentials.password("ann", "hers"));
+        assertThat(resolve(ann).toString()).doesNotContain("hers");
+        assertThat(resolve(ann, "--user", "bob", "--password-file", file))
+                .contains(Credentials.password("bob", " two words "));
+        assertThatThrownBy(() -> resolve(ann, "--user", "bob")).hasMessageContaining("A password is needed");
+        assertThatThrownBy(() -> resolve(Map.of("RINGKV_TOKEN", "hunter2"))).hasMessageNotContaining("hunter2");
+    }
+
+    @Test
+    void theDefaultProfilesCredentialsGoOnlyToItsEndpoints() throws IOException {
+        Path profiles = Files.createDirectories(home.resolve("ringkv/profiles"));
+        Files.writeString(profiles.resolve("default.conf"), "endpoints = a:1\ntoken-file = a.token\n");
+        Files.writeString(profiles.resolve("a.token"), "rkv.ann.x\n");
+
+        assertThat(resolve(Map.of())).contains(Credentials.token("rkv.ann.x"));
+        assertThat(resolve(Map.of(), "--endpoints", "b:1")).isEmpty();
+    }
+}

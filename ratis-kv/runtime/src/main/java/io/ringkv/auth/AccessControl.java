@@ -1,0 +1,201 @@
+package io.ringkv.auth;
+
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.Policy;
+import io.ringkv.auth.rules.Requirement;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.file.DurableFiles;
+import io.ringkv.process.Threads;
+import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.AccessRulesFile;
+import io.ringkv.rpc.support.AuthHeaders;
+import java.io.IOException;
+import java.net.SocketAddress;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The access rules that one server or manager enforces. It stores them, so that it enforces them from its next start
+ * on, whether or not a manager is running. Thread-safe.
+ *
+ * <p>Invariant: a server that restarts never serves unchecked while authentication is enabled. The managers enable it
+ * only after every server has stored rules with an admin. A server that starts with such rules, still disabled, may
+ * have missed that change, so it waits for a manager. So does one that cannot read its rules.
+ */
+public final class AccessControl implements SignIn, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
+    private static final int HASHES_QUEUED_MAX = 64;
+    private static final int AUDIT_QUEUED_MAX = 8_192;
+    private static final long AUDIT_FILE_BYTES = 16 << 20;
+
+    private final Path directory;
+    private final ExecutorService hasher = worker("password-hash", HASHES_QUEUED_MAX);
+    private final ExecutorService auditWriter = worker("audit-log", AUDIT_QUEUED_MAX);
+    private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final Object storing = new Object();
+    final Authenticator authenticator;
+    final AuditLog audit;
+
+    private volatile Policy policy = Policy.NONE;
+    private volatile long storedVersion;
+    private volatile boolean isCurrent;
+
+    /** Reads the rules in a data directory. */
+    public AccessControl(Path directory, boolean isServer, NanoClock clock, InstantSource wallClock) {
+        this.directory = directory;
+        this.authenticator = new Authenticator(hasher, clock);
+        this.audit = new AuditLog(directory, AUDIT_FILE_BYTES, auditWriter, wallClock, clock);
+        try {
+            AccessRules stored = AccessRulesFile.read(directory);
+            policy = new Policy(stored);
+            storedVersion = stored.getVersion();
+            isCurrent = !isServer || !AccessChanges.hasAdmin(stored);
+        } catch (NoSuchFileException e) {
+            isCurrent = true;
+        } catch (IOException e) {
+            LOG.warn("event=access-rules-unusable reason=\"{}\" advice=\"A manager will send them again\"", e);
+        }
+    }
+
+    private static ExecutorService worker(String name, int queuedMax) {
+        return new ThreadPoolExecutor(
+                0, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(queuedMax), Threads.named(name));
+    }
+
+    /** The rules in force, with their secrets. */
+    public AccessRules rules() {
+        return policy.rules();
+    }
+
+    /** The version of the rules on disk. */
+    public long storedVersion() {
+        return storedVersion;
+    }
+
+    /** Enforces these rules from now on if they are newer, and says whether they were. Does not block. */
+    public synchronized boolean enforce(AccessRules newer) {
+        AccessRules before = policy.rules();
+        if (newer.getVersion() <= before.getVersion()) {
+            return false;
+        }
+        policy = new Policy(newer);
+        LOG.info("event=access-rules version={} enabled={}", newer.getVersion(), newer.getEnabled());
+        if (!newer.getMemberSecret().equals(before.getMemberSecret())) {
+            listeners.forEach(Runnable::run);
+        }
+        return true;
+    }
+
+    /** Records that the leading manager has no newer rules than those in force. */
+    public void confirm() {
+        isCurrent = true;
+    }
+
+    /** Stores the rules in force unless they are stored, and says whether that succeeded. Waits for the disk. */
+    public boolean store() {
+        synchronized (storing) {
+            AccessRules rules = policy.rules();
+            if (rules.getVersion() == storedVersion) {
+                return true;
+            }
+            Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
+            try {
+                try (FileChannel channel = openPrivate(temporary, StandardOpenOption.TRUNCATE_EXISTING)) {
+                    Channels.newOutputStream(channel).write(AccessRulesFile.encode(rules));
+                    channel.force(true);
+                }
+                DurableFiles.publish(temporary, directory.resolve(AccessRulesFile.NAME));
+                storedVersion = rules.getVersion();
+                return true;
+            } catch (IOException e) {
+                LOG.warn("event=access-rules-not-stored version={} reason=\"{}\"", rules.getVersion(), e);
+                return false;
+            }
+        }
+    }
+
+    /** Opens a file for writing. If it is created, only its owner can read it. */
+    static FileChannel openPrivate(Path file, StandardOpenOption mode) throws IOException {
+        Set<StandardOpenOption> options = Set.of(StandardOpenOption.CREATE, StandardOpenOption.WRITE, mode);
+        return file.getFileSystem().supportedFileAttributeViews().contains("posix")
+                ? FileChannel.open(
+                        file,
+                        options,
+                        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")))
+                : FileChannel.open(file, options);
+    }
+
+    Policy policy() {
+        return policy;
+    }
+
+    /** The policy to enforce; null while it is not known whether authentication is enabled. */
+    @Nullable
+    Policy trustedPolicy() {
+        // In this order, because confirm() follows enforce().
+        boolean wasCurrent = isCurrent;
+        Policy present = policy;
+        return wasCurrent || present.rules().getEnabled() ? present : null;
+    }
+
+    /** Puts the check of {@link MethodRule} in front of the services of a client port. */
+    public ServerServiceDefinition[] guard(ServerServiceDefinition... services) {
+        CallGuard guard = new CallGuard(this);
+        return Stream.of(services)
+                .map(service -> ServerInterceptors.intercept(service, guard))
+                .toArray(ServerServiceDefinition[]::new);
+    }
+
+    @Override
+    public CompletableFuture<Caller> authenticate(
+            @Nullable String authorization, PeerIdentity peer, @Nullable SocketAddress remote, String action) {
+        Caller caller = new Caller(this, authorization, peer, remote, null);
+        return caller.prepare().thenApply(checked -> {
+            caller.require(Requirement.USER, action);
+            return caller;
+        });
+    }
+
+    @Override
+    public Caller anonymous(@Nullable SocketAddress remote) {
+        return new Caller(this, null, new PeerIdentity(false, false, null), remote, null);
+    }
+
+    @Override
+    public @Nullable String memberAuthorization() {
+        return AuthHeaders.member(policy.rules().getMemberSecret());
+    }
+
+    @Override
+    public void onNewMemberAuthorization(Runnable listener) {
+        listeners.add(listener);
+    }
+
+    /** Writes the queued audit events. */
+    @Override
+    public void close() throws InterruptedException {
+        hasher.shutdownNow();
+        audit.reportDropped();
+        Threads.end(auditWriter);
+    }
+}

@@ -1,0 +1,130 @@
+package io.ringkv.auth;
+
+import io.ringkv.common.time.NanoClock;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.InstantSource;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends one JSON object per event to {@code audit.log} in the data directory, and rotates that file. No caller waits
+ * for the disk. Events that are dropped are counted in the next line. Thread-safe.
+ */
+final class AuditLog {
+    static final String NAME = "audit.log";
+    static final int REFUSALS_BURST = 1_000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(AuditLog.class);
+    private static final long REFUSAL_INTERVAL_MILLIS = 200;
+    private static final int OLD_FILES = 7;
+    private static final int TEXT_CHARS_MAX = 1_000;
+
+    private final Path directory;
+    private final long fileBytesMax;
+    private final Executor writer;
+    private final InstantSource wallClock;
+    private final NanoClock clock;
+    /** Keeps a flood of refusals from filling the queue, and from rotating the commands out of the files. */
+    private final TokenBucket refusals;
+
+    private long dropped;
+
+    /** @param writer one thread with a bounded queue */
+    AuditLog(Path directory, long fileBytesMax, Executor writer, InstantSource wallClock, NanoClock clock) {
+        this.directory = directory;
+        this.fileBytesMax = fileBytesMax;
+        this.writer = writer;
+        this.wallClock = wallClock;
+        this.clock = clock;
+        this.refusals = new TokenBucket(REFUSALS_BURST, REFUSAL_INTERVAL_MILLIS, clock.nanos());
+    }
+
+    /**
+     * Who did what from where.
+     *
+     * @param via the member that forwarded the request; empty if none did
+     */
+    record Event(String event, String user, String from, String via, String action, String result) {}
+
+    synchronized void refusal(Event event) {
+        long now = clock.nanos();
+        if (refusals.waitNanos(now) > 0) {
+            dropped++;
+        } else {
+            refusals.take(now);
+            add(event, false);
+        }
+    }
+
+    synchronized void command(Event event) {
+        add(event, true);
+    }
+
+    /** Reports the events that were dropped since the last line, if any. */
+    synchronized void reportDropped() {
+        if (dropped > 0) {
+            add(new Event("dropped", "", "", "", "", ""), false);
+        }
+    }
+
+    private void add(Event event, boolean syncs) {
+        long missed = dropped;
+        String line = "{\"time\":" + quote(wallClock.instant().toString()) + ",\"event\":" + quote(event.event)
+                + ",\"user\":" + quote(event.user) + ",\"from\":" + quote(event.from) + ",\"via\":" + quote(event.via)
+                + ",\"action\":" + quote(event.action) + ",\"result\":" + quote(event.result)
+                + (missed == 0 ? "" : ",\"dropped\":" + missed) + "}\n";
+        dropped = 0;
+        try {
+            writer.execute(() -> append(line, syncs));
+        } catch (RejectedExecutionException e) {
+            dropped = missed + 1;
+        }
+    }
+
+    private static String quote(String text) {
+        StringBuilder quoted = new StringBuilder("\"");
+        text.chars()
+                .limit(TEXT_CHARS_MAX)
+                .forEach(c -> quoted.append(
+                        c < ' ' || c > '~'
+                                ? String.format("\\u%04x", c)
+                                : (c == '"' || c == '\\' ? "\\" : "") + (char) c));
+        return quoted.append('"').toString();
+    }
+
+    /** Opens the file for each line, so that a log shipper may move it away. */
+    private void append(String line, boolean syncs) {
+        Path file = directory.resolve(NAME);
+        try {
+            if (Files.exists(file) && Files.size(file) + line.length() > fileBytesMax) {
+                rotate(file);
+            }
+            try (FileChannel channel = AccessControl.openPrivate(file, StandardOpenOption.APPEND)) {
+                Channels.newOutputStream(channel).write(line.getBytes(StandardCharsets.US_ASCII));
+                if (syncs) {
+                    channel.force(false);
+                }
+            }
+        } catch (IOException e) {
+            LOG.warn("event=audit-not-written reason=\"{}\" line={}", e, line.strip());
+        }
+    }
+
+    private void rotate(Path file) throws IOException {
+        for (int number = OLD_FILES; number > 0; number--) {
+            Path newer = number == 1 ? file : directory.resolve(NAME + "." + (number - 1));
+            if (Files.exists(newer)) {
+                Files.move(newer, directory.resolve(NAME + "." + number), StandardCopyOption.REPLACE_EXISTING);
+            }
+        }
+    }
+}

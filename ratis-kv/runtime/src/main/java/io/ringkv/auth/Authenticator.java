@@ -1,0 +1,152 @@
+package io.ringkv.auth;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.Policy;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.rpc.PasswordHash;
+import io.ringkv.rpc.support.Secrets;
+import java.security.MessageDigest;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Checks passwords and tokens. A password is hashed once per process, on the given executor; afterwards a keyed digest
+ * in memory recognizes it. Thread-safe.
+ *
+ * <p>Invariant: every new guess for a user costs its address a token, and without one no guess is compared, not even a
+ * correct one. Otherwise the digest would allow fast guessing.
+ */
+final class Authenticator {
+    static final int GUESSES_BURST = 10;
+    static final long GUESS_INTERVAL_MILLIS = 2_000;
+
+    private static final int HASHES_BURST = 50;
+    private static final long HASH_INTERVAL_MILLIS = 1_000;
+    private static final int ENTRIES_MAX = 16_384;
+    /** Names share this many buckets per address, so that one address cannot evict its own buckets. */
+    private static final int NAME_SLOTS = 1_024;
+
+    private final Executor hasher;
+    private final NanoClock clock;
+    private final ByteString key = Secrets.random(Secrets.DIGEST_BYTES);
+    private final Map<String, TokenBucket> buckets = leastRecentlyUsed();
+    private final Map<ByteString, Boolean> wrong = leastRecentlyUsed();
+    private final Map<ByteString, Boolean> right = leastRecentlyUsed();
+    private final Map<ByteString, CompletableFuture<ByteString>> running = new HashMap<>();
+
+    /** @param hasher has a bounded queue */
+    Authenticator(Executor hasher, NanoClock clock) {
+        this.hasher = hasher;
+        this.clock = clock;
+    }
+
+    /**
+     * Returns the proof for {@link Policy#rightsOf(Claim, ByteString)}, which is empty if the secret is wrong.
+     *
+     * @param host the caller's address without its port
+     * @throws RingKvException SIGN_IN_THROTTLED or OVERLOADED
+     */
+    synchronized CompletableFuture<ByteString> prove(Policy policy, Claim claim, String host) {
+        boolean isToken = claim.kind() == Claim.Kind.TOKEN;
+        PasswordHash stored = policy.user(claim.user()).getPassword();
+        // With the stored hash in it, a changed password invalidates what is known about the old one.
+        ByteString guess = Secrets.digest(key.concat(Secrets.digest(stored.getHash()))
+                .concat(ByteString.copyFromUtf8(claim.kind() + " " + claim.user() + " " + claim.secret())));
+        ByteString tokenDigest = isToken ? Secrets.digest(claim.secret()) : ByteString.EMPTY;
+        boolean isValidToken = isToken && policy.rightsOf(claim, tokenDigest) != null;
+        // A client that repeats an outdated secret learns nothing, and must not lock out others on its host.
+        if (!isValidToken && wrong.containsKey(guess)) {
+            return CompletableFuture.completedFuture(ByteString.EMPTY);
+        }
+        if (isValidToken) {
+            // A token cannot be guessed, so failures of others need not hold it up.
+            return CompletableFuture.completedFuture(tokenDigest);
+        }
+        CompletableFuture<ByteString> same = running.get(guess);
+        if (same != null) {
+            return same;
+        }
+        TokenBucket guesses = available(
+                host + " " + Math.floorMod(claim.user().hashCode(), NAME_SLOTS), GUESSES_BURST, GUESS_INTERVAL_MILLIS);
+        if (right.get(guess) != null) {
+            return CompletableFuture.completedFuture(stored.getHash());
+        }
+        guesses.take(clock.nanos());
+        if (isToken) {
+            wrong.put(guess, true);
+            return CompletableFuture.completedFuture(ByteString.EMPTY);
+        }
+        return hash(claim, stored, guess, guesses, available(host, HASHES_BURST, HASH_INTERVAL_MILLIS));
+    }
+
+    private CompletableFuture<ByteString> hash(
+            Claim claim, PasswordHash stored, ByteString guess, TokenBucket guesses, TokenBucket hashes) {
+        CompletableFuture<ByteString> proof = new CompletableFuture<>();
+        try {
+            hasher.execute(() -> {
+                boolean isRight = false;
+                try {
+                    isRight = matches(claim.secret(), stored);
+                } finally {
+                    remember(guess, isRight, guesses, hashes);
+                    proof.complete(isRight ? stored.getHash() : ByteString.EMPTY);
+                }
+            });
+        } catch (RejectedExecutionException e) {
+            throw new RingKvException(ErrorCode.OVERLOADED, "Too many passwords are waiting to be checked");
+        }
+        hashes.take(clock.nanos());
+        if (!proof.isDone()) {
+            running.put(guess, proof);
+        }
+        return proof;
+    }
+
+    /** A user who does not exist takes as long as one who does. */
+    private boolean matches(String password, PasswordHash stored) {
+        boolean exists = !stored.getHash().isEmpty();
+        PasswordHash given = Secrets.hash(
+                password, exists ? stored.getIterations() : Secrets.ITERATIONS, exists ? stored.getSalt() : key);
+        return MessageDigest.isEqual(
+                given.getHash().toByteArray(), stored.getHash().toByteArray());
+    }
+
+    private synchronized void remember(ByteString guess, boolean isRight, TokenBucket guesses, TokenBucket hashes) {
+        var unused = running.remove(guess);
+        (isRight ? right : wrong).put(guess, true);
+        if (isRight) {
+            guesses.giveBack();
+            hashes.giveBack();
+        }
+    }
+
+    private TokenBucket available(String name, int burst, long intervalMillis) {
+        long now = clock.nanos();
+        TokenBucket bucket = buckets.computeIfAbsent(name, first -> new TokenBucket(burst, intervalMillis, now));
+        long waitNanos = bucket.waitNanos(now);
+        if (waitNanos > 0) {
+            throw RingKvException.builder(ErrorCode.SIGN_IN_THROTTLED)
+                    .sentence("Too many sign-ins from this address have failed")
+                    .retryAfterMillis(TimeUnit.NANOSECONDS.toMillis(waitNanos) + 1)
+                    .build();
+        }
+        return bucket;
+    }
+
+    private static <K, V> Map<K, V> leastRecentlyUsed() {
+        return new LinkedHashMap<>(16, 0.75f, true) {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<K, V> eldest) {
+                return size() > ENTRIES_MAX;
+            }
+        };
+    }
+}

@@ -1,0 +1,187 @@
+package io.ringkv.auth;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.TextFormat;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.auth.rules.AccessText;
+import io.ringkv.auth.rules.MethodRule;
+import io.ringkv.auth.rules.Requirement;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.OnBehalfOf;
+import io.ringkv.rpc.Question;
+import io.ringkv.rpc.support.AuthHeaders;
+import io.ringkv.rpc.support.FailureStatus;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Checks each call on a client port by its {@link MethodRule}, and audits administrative commands. Thread-safe. */
+final class CallGuard implements ServerInterceptor {
+    private final AccessControl access;
+
+    CallGuard(AccessControl access) {
+        this.access = access;
+    }
+
+    @Override
+    public <Q, P> ServerCall.Listener<Q> interceptCall(
+            ServerCall<Q, P> call, Metadata headers, ServerCallHandler<Q, P> next) {
+        String method = call.getMethodDescriptor().getFullMethodName();
+        MethodRule rule = MethodRule.of(method);
+        if (rule == MethodRule.PUBLIC) {
+            return next.startCall(call, headers);
+        }
+        OnBehalfOf forwarded;
+        try {
+            forwarded = headers.get(AuthHeaders.ON_BEHALF_OF);
+        } catch (IllegalArgumentException e) {
+            return refuse(call, new RingKvException(ErrorCode.MALFORMED_FRAME, "A header of the call is malformed"));
+        }
+        Caller caller = new Caller(
+                access,
+                headers.get(AuthHeaders.AUTHORIZATION),
+                PeerIdentity.of(call),
+                call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
+                forwarded);
+        Context context = Context.current().withValue(Caller.KEY, caller);
+        GuardedCall<Q, P> guarded = new GuardedCall<>(call, caller);
+        return switch (rule) {
+            case PUBLIC, PER_OPERATION -> Contexts.interceptCall(context, guarded, headers, next);
+            case MEMBER_IF_ENCRYPTED ->
+                caller.isEncrypted()
+                        ? guarded.start(Requirement.MEMBER, context, headers, next)
+                        : next.startCall(call, headers);
+            case USER -> guarded.start(Requirement.USER, context, headers, next);
+            case ADMIN -> guarded.start(Requirement.ADMIN, context, headers, next);
+            case MEMBER -> guarded.start(Requirement.MEMBER, context, headers, next);
+            case PEER_PORT, NOBODY -> {
+                RingKvException denied =
+                        new RingKvException(ErrorCode.PERMISSION_DENIED, "No rule allows " + method + " on this port");
+                caller.auditRefusal(null, method, denied);
+                yield refuse(call, denied);
+            }
+        };
+    }
+
+    private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, RingKvException reason) {
+        StatusRuntimeException status = FailureStatus.toStatus(reason);
+        call.close(status.getStatus(), Objects.requireNonNullElseGet(status.getTrailers(), Metadata::new));
+        return new ServerCall.Listener<>() {};
+    }
+
+    /** Reads no request while the caller's password is being checked. */
+    private static final class GuardedCall<Q, P> extends ForwardingServerCall.SimpleForwardingServerCall<Q, P> {
+        private final Caller caller;
+        private final CompletableFuture<?> signedIn;
+        /** A stream's first message is its hello, which is answered at once so that the client does not give up. */
+        private boolean awaitsHello;
+
+        private volatile @Nullable String command;
+
+        GuardedCall(ServerCall<Q, P> call, Caller caller) {
+            super(call);
+            this.caller = caller;
+            this.signedIn = caller.prepare();
+            this.awaitsHello = !call.getMethodDescriptor().getType().clientSendsOneMessage();
+        }
+
+        @Override
+        public void request(int messages) {
+            if (awaitsHello || signedIn.isDone()) {
+                awaitsHello = false;
+                super.request(messages);
+            } else {
+                var unused = signedIn.thenRun(() -> super.request(messages));
+            }
+        }
+
+        @Override
+        public void close(Status status, Metadata trailers) {
+            audit(
+                    status.isOk()
+                            ? "OK"
+                            : FailureStatus.fromStatus(status, trailers).code().name());
+            super.close(status, trailers);
+        }
+
+        private synchronized void audit(String result) {
+            String action = command;
+            command = null;
+            if (action != null) {
+                caller.auditCommand(null, action, result);
+            }
+        }
+
+        Listener<Q> start(Requirement requirement, Context context, Metadata headers, ServerCallHandler<Q, P> next) {
+            Listener<Q> service = Contexts.interceptCall(context, this, headers, next);
+            return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(service) {
+                private boolean isRefused;
+
+                @Override
+                public void onMessage(Q request) {
+                    if (isRefused) {
+                        return;
+                    }
+                    String action = describe(request);
+                    try {
+                        caller.require(requirement, action);
+                    } catch (RingKvException e) {
+                        isRefused = true;
+                        Listener<Q> unused = refuse(GuardedCall.this, e);
+                        return;
+                    }
+                    boolean isQuery = request instanceof Question question
+                            && !question.getAccess().getWithHashes();
+                    command = requirement == Requirement.ADMIN && !isQuery ? action : null;
+                    super.onMessage(request);
+                }
+
+                @Override
+                public void onHalfClose() {
+                    try {
+                        if (!isRefused) {
+                            super.onHalfClose();
+                        }
+                    } catch (RingKvException rulesChanged) {
+                        Listener<Q> unused = refuse(GuardedCall.this, rulesChanged);
+                    }
+                }
+
+                @Override
+                public void onCancel() {
+                    audit(ErrorCode.OUTCOME_UNKNOWN.name());
+                    super.onCancel();
+                }
+            };
+        }
+
+        private String describe(Q request) {
+            String method = getMethodDescriptor().getFullMethodName().replace("ringkv.v1.", "");
+            if (request instanceof ChangeRequest change && change.hasChangeAccess()) {
+                return method + " " + AccessText.of(change.getChangeAccess());
+            }
+            // The size is limited because the request of an unknown caller is described before it is checked.
+            return request instanceof Message message && message.getSerializedSize() <= Limits.MAX_KEY_BYTES
+                    ? (method + " "
+                                    + TextFormat.printer()
+                                            .emittingSingleLine(true)
+                                            .printToString(message))
+                            .strip()
+                    : method;
+        }
+    }
+}

@@ -1,0 +1,252 @@
+package io.ringkv.auth;
+
+import com.google.protobuf.ByteString;
+import io.grpc.ClientInterceptor;
+import io.grpc.Context;
+import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.Policy;
+import io.ringkv.auth.rules.Requirement;
+import io.ringkv.auth.rules.Rights;
+import io.ringkv.client.MemberClients;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.OnBehalfOf;
+import io.ringkv.rpc.SignInStatus;
+import io.ringkv.rpc.support.AuthHeaders;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The other end of one call or connection. Its rights are looked up again whenever the rules have changed, so a revoked
+ * right or credential ends on open streams too. Until then a check costs two volatile reads. Thread-safe.
+ */
+public final class Caller {
+    static final Context.Key<Caller> KEY = Context.key("ringkv-caller");
+
+    private static final long PENDING_RETRY_MILLIS = 100;
+    private static final CompletableFuture<ByteString> NO_PROOF = CompletableFuture.completedFuture(ByteString.EMPTY);
+
+    private final AccessControl access;
+    private final @Nullable String authorization;
+    private final Claim claim;
+    private final boolean encrypted;
+    private final String host;
+    private final String address;
+    private final @Nullable OnBehalfOf forwarded;
+    private final int tag;
+
+    private volatile @Nullable Checked checked;
+    private CompletableFuture<ByteString> proof = NO_PROOF;
+
+    private record Checked(Policy policy, Rights rights) {}
+
+    /** @param forwarded for whom the whole call is made; null if it is the caller's own */
+    Caller(
+            AccessControl access,
+            @Nullable String authorization,
+            PeerIdentity peer,
+            @Nullable SocketAddress remote,
+            @Nullable OnBehalfOf forwarded) {
+        boolean isUnverified = forwarded != null && forwarded.getUser().isEmpty();
+        this.access = access;
+        this.authorization = authorization;
+        this.claim = Claim.of(authorization, isUnverified ? new PeerIdentity(peer.encrypted(), false, null) : peer);
+        this.encrypted = peer.encrypted();
+        if (remote instanceof InetSocketAddress socket) {
+            this.host = socket.getHostString();
+            this.address = (host.contains(":") ? "[" + host + "]" : host) + ":" + socket.getPort();
+        } else {
+            this.host = "";
+            this.address = "";
+        }
+        this.forwarded = forwarded;
+        this.tag = claim.user().isEmpty() ? 0 : AccessChanges.tag(claim.user());
+    }
+
+    /** The caller of the gRPC call that this thread is starting or answering; null on a port without access control. */
+    public static @Nullable Caller current() {
+        return KEY.get();
+    }
+
+    /** Makes a stub send its calls for {@link #current}. The receiver checks them again, by its own rules. */
+    public static ClientInterceptor forwardingCurrent() {
+        Caller caller = current();
+        if (caller == null) {
+            return AuthHeaders.forwarding(OnBehalfOf.getDefaultInstance(), null);
+        }
+        OnBehalfOf self = caller.describe(caller.rights(null));
+        return AuthHeaders.forwarding(self, self.getUser().isEmpty() ? caller.authorization : null);
+    }
+
+    /**
+     * A view of a member's client whose requests have this caller's rights and address. Take a new one for each request:
+     * that is cheap, and notices a changed password or a deleted token.
+     *
+     * @throws RingKvException as {@link #require}
+     */
+    public RingKvClient view(RingKvClient member) {
+        return MemberClients.onBehalfOf(member, describe(require(Requirement.USER, "a request to the gateway")));
+    }
+
+    private OnBehalfOf describe(Rights rights) {
+        return OnBehalfOf.newBuilder()
+                .setUser(rights.user())
+                .setAddress(origin(null))
+                .build();
+    }
+
+    /** What the caller claims, whether or not that holds. */
+    public Claim claim() {
+        return claim;
+    }
+
+    /** The {@linkplain AccessChanges#tag tag} of the user that the caller claims to be. */
+    public int tag() {
+        return tag;
+    }
+
+    /** For the cluster status. */
+    public SignInStatus status() {
+        Rights rights = rights(null);
+        return SignInStatus.newBuilder()
+                .setEnabled(!rights.user().isEmpty())
+                .setUser(rights.user())
+                .setAdmin(rights.meets(Requirement.ADMIN))
+                .setEncrypted(encrypted)
+                .build();
+    }
+
+    boolean isEncrypted() {
+        return encrypted;
+    }
+
+    /**
+     * The caller's rights, if they meet the requirement. A refusal is audited.
+     *
+     * @throws RingKvException PERMISSION_DENIED, or as {@link #rights}
+     */
+    public Rights require(Requirement requirement, String action) {
+        try {
+            Rights rights = rights(null);
+            rights.require(requirement, action);
+            return rights;
+        } catch (RingKvException e) {
+            auditRefusal(null, action, e);
+            throw e;
+        }
+    }
+
+    /**
+     * The rights that apply to a request now.
+     *
+     * @param request for whom this one request is made; null if it does not say
+     * @throws RingKvException UNAUTHENTICATED or PERMISSION_DENIED; or, for a while, SIGN_IN_PENDING, SIGN_IN_THROTTLED,
+     *     OVERLOADED or STARTING
+     */
+    @SuppressWarnings("ReferenceEquality") // each version of the rules has one policy
+    public Rights rights(@Nullable OnBehalfOf request) {
+        Policy policy = access.trustedPolicy();
+        if (policy == null) {
+            throw new RingKvException(
+                    ErrorCode.STARTING, "This process waits for a manager to say whether authentication is enabled");
+        }
+        if (!policy.rules().getEnabled()) {
+            return Rights.UNCHECKED;
+        }
+        Checked last = checked;
+        Rights own = last != null && last.policy == policy ? last.rights : signIn(policy);
+        OnBehalfOf other = other(request);
+        if (other == null) {
+            return own;
+        }
+        own.require(Requirement.MEMBER, "acting as another user");
+        Rights rights = policy.rightsOf(other.getUser());
+        if (rights == null) {
+            throw unauthenticated(other.getUser().isEmpty());
+        }
+        return rights;
+    }
+
+    /** Whose rights apply instead of the caller's. An unverified call carries the original caller's own credentials. */
+    private @Nullable OnBehalfOf other(@Nullable OnBehalfOf request) {
+        return request != null || forwarded == null || forwarded.getUser().isEmpty() ? request : forwarded;
+    }
+
+    /** Starts checking the password if that is needed, and completes when {@link #rights} no longer has to wait. */
+    synchronized CompletableFuture<ByteString> prepare() {
+        Policy policy = access.policy();
+        if (policy.rules().getEnabled() && claim.needsHash()) {
+            try {
+                proof = access.authenticator.prove(policy, claim, host);
+            } catch (RingKvException e) {
+                // The first request gets this refusal, or a better answer by then.
+                return NO_PROOF;
+            }
+        }
+        return proof;
+    }
+
+    private synchronized Rights signIn(Policy policy) {
+        Rights rights = policy.rightsOf(claim, proof.getNow(ByteString.EMPTY));
+        if (rights == null && claim.needsHash()) {
+            proof = access.authenticator.prove(policy, claim, host);
+            if (!proof.isDone()) {
+                throw RingKvException.builder(ErrorCode.SIGN_IN_PENDING)
+                        .retryAfterMillis(PENDING_RETRY_MILLIS)
+                        .build();
+            }
+            rights = policy.rightsOf(claim, proof.join());
+        }
+        if (rights == null) {
+            throw unauthenticated(claim.kind() == Claim.Kind.NONE);
+        }
+        checked = new Checked(policy, rights);
+        return rights;
+    }
+
+    private static RingKvException unauthenticated(boolean isAnonymous) {
+        return new RingKvException(
+                ErrorCode.UNAUTHENTICATED,
+                isAnonymous
+                        ? "Authentication is enabled, and the request has no credentials"
+                        : "The user does not exist, or its password, token or certificate is not accepted");
+    }
+
+    /** Writes a refusal by {@link #rights} or by a missing right to the audit log, unless it only asks to wait. */
+    public void auditRefusal(@Nullable OnBehalfOf request, String action, RingKvException refusal) {
+        ErrorCode code = refusal.code();
+        if (code == ErrorCode.UNAUTHENTICATED
+                || code == ErrorCode.PERMISSION_DENIED
+                || code == ErrorCode.SIGN_IN_THROTTLED) {
+            boolean isDenied = code == ErrorCode.PERMISSION_DENIED || claim.kind() == Claim.Kind.NONE || isMember();
+            access.audit.refusal(event(isDenied ? "denied" : "sign-in-failed", request, action, code.name()));
+        }
+    }
+
+    /** Writes an administrative command to the audit log. */
+    public void auditCommand(@Nullable OnBehalfOf request, String action, String result) {
+        access.audit.command(event("command", request, action, result));
+    }
+
+    private AuditLog.Event event(String event, @Nullable OnBehalfOf request, String action, String result) {
+        OnBehalfOf other = other(request);
+        String user = isMember() ? (other == null ? Rights.MEMBER.user() : other.getUser()) : claim.user();
+        String origin = origin(request);
+        return new AuditLog.Event(event, user, origin, origin.equals(address) ? "" : address, action, result);
+    }
+
+    /** Only a member is believed about where a request came from. */
+    private String origin(@Nullable OnBehalfOf request) {
+        OnBehalfOf other = other(request);
+        return other != null && !other.getAddress().isEmpty() && isMember() ? other.getAddress() : address;
+    }
+
+    private boolean isMember() {
+        return claim.user().isEmpty() && access.policy().rightsOf(claim, ByteString.EMPTY) != null;
+    }
+}

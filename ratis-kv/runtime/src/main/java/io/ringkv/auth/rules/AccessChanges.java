@@ -1,0 +1,275 @@
+package io.ringkv.auth.rules;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.PasswordHash;
+import io.ringkv.rpc.PrefixGrant;
+import io.ringkv.rpc.Role;
+import io.ringkv.rpc.User;
+import io.ringkv.rpc.UserToken;
+import io.ringkv.rpc.support.Secrets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+
+/**
+ * Applies changes to the access rules. The managers replay these decisions from their log, so a changed rule needs a new
+ * feature level.
+ *
+ * <p>Invariant: while authentication is enabled, an admin can sign in.
+ */
+public final class AccessChanges {
+    /** The built-in role that has every right. */
+    public static final String ADMIN = "admin";
+
+    private static final int RULES_BYTES_MAX = 512 << 10;
+    private static final int TOKENS_MAX = 16;
+    private static final int ITERATIONS_MIN = 1_000;
+    private static final int ITERATIONS_MAX = 2_000_000;
+    private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
+
+    private final SortedMap<String, User> users = new TreeMap<>();
+    private final SortedMap<String, Role> roles = new TreeMap<>();
+    private final Map<Integer, String> usersByTag = new HashMap<>();
+    private boolean enabled;
+
+    /** A change is not allowed. The message is one sentence. */
+    public static final class Refused extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private final ErrorCode code;
+
+        private Refused(ErrorCode code, String sentence) {
+            super(sentence);
+            this.code = code;
+        }
+
+        public ErrorCode code() {
+            return code;
+        }
+    }
+
+    private AccessChanges(AccessRules rules) {
+        enabled = rules.getEnabled();
+        rules.getUsersList().forEach(user -> users.put(user.getName(), user));
+        rules.getRolesList().forEach(role -> roles.put(role.getName(), role));
+    }
+
+    /**
+     * The rules after a change, with their version and member secret as before.
+     *
+     * @throws Refused if the change is refused
+     */
+    public static AccessRules apply(AccessRules rules, AccessChange change) {
+        AccessChanges changes = new AccessChanges(rules);
+        changes.users.keySet().forEach(name -> changes.usersByTag.put(tag(name), name));
+        changes.make(change.getName(), change);
+        AccessRules after = rules.toBuilder()
+                .setEnabled(changes.enabled)
+                .clearUsers()
+                .addAllUsers(changes.users.values())
+                .clearRoles()
+                .addAllRoles(changes.roles.values())
+                .build();
+        if (after.getEnabled() && !hasAdmin(after)) {
+            throw new Refused(
+                    ErrorCode.SAFETY_REFUSED,
+                    "Authentication would be enabled without an admin who can sign in; first run ringkv user add NAME --role admin");
+        }
+        int bytes = after.getSerializedSize();
+        if (bytes > RULES_BYTES_MAX && bytes > rules.getSerializedSize() + 2) {
+            throw invalid("Users and roles would take " + bytes + " bytes; the limit is " + RULES_BYTES_MAX);
+        }
+        return after;
+    }
+
+    /** Whether an admin can sign in, without which authentication cannot be enabled. */
+    public static boolean hasAdmin(AccessRules rules) {
+        return rules.getUsersList().stream()
+                .filter(user -> user.getRolesList().contains(ADMIN))
+                .anyMatch(user -> user.hasPassword() || user.getCertificate() || user.getTokensCount() > 0);
+    }
+
+    /** Marks what a user owns in a shard. No two users have the same tag. */
+    public static int tag(String user) {
+        return Secrets.digest(user).asReadOnlyByteBuffer().getInt();
+    }
+
+    static boolean isName(String text) {
+        return NAME.matcher(text).matches();
+    }
+
+    private void make(String name, AccessChange change) {
+        switch (change.getChangeCase()) {
+            case SET_ENABLED -> enabled = change.getSetEnabled();
+            case ADD_USER -> addUser(name, change.getAddUser());
+            case DELETE_USER -> users.remove(name);
+            case SET_PASSWORD -> put(user(name).setPassword(change.getSetPassword()));
+            case DELETE_PASSWORD -> put(user(name).clearPassword());
+            case SET_CERTIFICATE -> put(user(name).setCertificate(change.getSetCertificate()));
+            case ADD_TOKEN ->
+                put(withoutToken(name, change.getAddToken().getName()).addTokens(change.getAddToken()));
+            case DELETE_TOKEN -> put(withoutToken(name, change.getDeleteToken()));
+            case GRANT_ROLE -> put(user(name).addRoles(change.getGrantRole()));
+            case REVOKE_ROLE -> put(withoutRole(name, existing(change.getRevokeRole())));
+            case ADD_ROLE -> addRole(name);
+            case DELETE_ROLE -> {
+                roles.remove(changeable(name));
+                List.copyOf(users.keySet()).forEach(user -> put(withoutRole(user, name)));
+            }
+            case GRANT_PREFIX -> grant(name, List.of(change.getGrantPrefix()), true);
+            case REVOKE_PREFIX -> grant(name, List.of(change.getRevokePrefix()), false);
+            case INSTALL -> install(change.getInstall());
+            case CHANGE_NOT_SET ->
+                throw new Refused(
+                        ErrorCode.OPERATION_UNSUPPORTED, "This manager does not support the requested change");
+        }
+    }
+
+    private void addUser(String name, User user) {
+        String sameTag = usersByTag.putIfAbsent(tag(named("user", name)), name);
+        if (sameTag != null && !sameTag.equals(name)) {
+            throw invalid("The name " + name + " has the same hash as that of user " + sameTag + "; choose another");
+        }
+        User before = users.get(name);
+        put(user.toBuilder().setName(name));
+        if (before != null && !Objects.equals(before, users.get(name))) {
+            throw invalid("User " + name + " exists already");
+        }
+    }
+
+    private User.Builder user(String name) {
+        User user = users.get(named("user", name));
+        if (user == null) {
+            throw new Refused(ErrorCode.USER_NOT_FOUND, "There is no user " + name);
+        }
+        return user.toBuilder();
+    }
+
+    private User.Builder withoutToken(String name, String token) {
+        User.Builder user = user(name);
+        List<UserToken> kept = user.getTokensList().stream()
+                .filter(each -> !each.getName().equals(token))
+                .toList();
+        return user.clearTokens().addAllTokens(kept);
+    }
+
+    private User.Builder withoutRole(String name, String role) {
+        User.Builder user = user(name);
+        List<String> kept =
+                user.getRolesList().stream().filter(each -> !each.equals(role)).toList();
+        return user.clearRoles().addAllRoles(kept);
+    }
+
+    /** Validates a user and stores it in its canonical form. */
+    private void put(User.Builder user) {
+        PasswordHash password = user.getPassword();
+        if (user.hasPassword()
+                && (password.getIterations() < ITERATIONS_MIN
+                        || password.getIterations() > ITERATIONS_MAX
+                        || password.getSalt().size() != Secrets.SALT_BYTES
+                        || password.getHash().size() != Secrets.HASH_BYTES)) {
+            throw invalid("A password hash needs " + ITERATIONS_MIN + " to " + ITERATIONS_MAX + " iterations, "
+                    + Secrets.SALT_BYTES + " bytes of salt and " + Secrets.HASH_BYTES + " bytes of hash");
+        }
+        SortedMap<String, UserToken> tokens = new TreeMap<>();
+        for (UserToken token : user.getTokensList()) {
+            if (token.getDigest().size() != Secrets.DIGEST_BYTES) {
+                throw invalid("The digest of a token must have " + Secrets.DIGEST_BYTES + " bytes");
+            }
+            tokens.put(named("token", token.getName()), token);
+        }
+        if (tokens.size() > TOKENS_MAX) {
+            throw invalid(
+                    "User " + user.getName() + " would have " + tokens.size() + " tokens; the limit is " + TOKENS_MAX);
+        }
+        Set<String> granted = new TreeSet<>(user.getRolesList());
+        granted.forEach(this::existing);
+        users.put(
+                user.getName(),
+                user.clearTokens()
+                        .addAllTokens(tokens.values())
+                        .clearRoles()
+                        .addAllRoles(granted)
+                        .build());
+    }
+
+    private void addRole(String name) {
+        roles.putIfAbsent(changeable(name), Role.newBuilder().setName(name).build());
+    }
+
+    private void grant(String name, List<PrefixGrant> changes, boolean gives) {
+        Role role = Objects.requireNonNull(roles.get(existing(changeable(name))));
+        SortedMap<ByteString, PrefixGrant> grants = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+        role.getGrantsList().forEach(grant -> grants.put(grant.getPrefix(), grant));
+        for (PrefixGrant change : changes) {
+            ByteString prefix = change.getPrefix();
+            if (prefix.size() > Limits.MAX_KEY_BYTES || !(change.getRead() || change.getWrite())) {
+                throw invalid(
+                        "A grant needs read or write, and a prefix of at most " + Limits.MAX_KEY_BYTES + " bytes");
+            }
+            PrefixGrant before = grants.getOrDefault(prefix, PrefixGrant.getDefaultInstance());
+            PrefixGrant after = PrefixGrant.newBuilder()
+                    .setPrefix(prefix)
+                    .setRead(change.getRead() ? gives : before.getRead())
+                    .setWrite(change.getWrite() ? gives : before.getWrite())
+                    .build();
+            grants.put(prefix, after);
+        }
+        grants.values().removeIf(grant -> !grant.getRead() && !grant.getWrite());
+        roles.put(
+                name,
+                role.toBuilder().clearGrants().addAllGrants(grants.values()).build());
+    }
+
+    private void install(AccessRules source) {
+        AccessChanges copy = new AccessChanges(AccessRules.getDefaultInstance());
+        for (Role role : source.getRolesList()) {
+            copy.addRole(role.getName());
+            copy.grant(role.getName(), role.getGrantsList(), true);
+        }
+        source.getUsersList().forEach(user -> copy.addUser(user.getName(), user));
+        boolean isRepeated = users.equals(copy.users) && roles.equals(copy.roles);
+        if (!isRepeated && !(users.isEmpty() && roles.isEmpty())) {
+            throw new Refused(
+                    ErrorCode.SAFETY_REFUSED, "Users and roles can be installed only into a cluster that has none");
+        }
+        users.putAll(copy.users);
+        roles.putAll(copy.roles);
+    }
+
+    private String existing(String role) {
+        if (!role.equals(ADMIN) && !roles.containsKey(named("role", role))) {
+            throw new Refused(ErrorCode.ROLE_NOT_FOUND, "There is no role " + role);
+        }
+        return role;
+    }
+
+    private static String changeable(String role) {
+        if (role.equals(ADMIN)) {
+            throw invalid("The role admin is built in, has every right and cannot be changed");
+        }
+        return named("role", role);
+    }
+
+    private static String named(String kind, String name) {
+        if (!isName(name)) {
+            throw invalid("The name of a " + kind + " must have 1 to 64 ASCII letters, digits or the characters"
+                    + " . _ @ -, and begin with a letter or digit");
+        }
+        return name;
+    }
+
+    private static Refused invalid(String sentence) {
+        return new Refused(ErrorCode.INVALID_ARGUMENT, sentence);
+    }
+}

@@ -1,0 +1,61 @@
+package io.ringkv.auth.rules;
+
+import com.google.protobuf.TextFormat;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.PasswordHash;
+import io.ringkv.rpc.PrefixGrant;
+import io.ringkv.rpc.User;
+import io.ringkv.rpc.UserToken;
+
+/** Shows rules and changes without their secrets. */
+public final class AccessText {
+
+    private AccessText() {}
+
+    /** The rules as an admin may see them. */
+    public static AccessRules visible(AccessRules rules, boolean withHashes) {
+        AccessRules.Builder visible = rules.toBuilder().clearMemberSecret();
+        if (!withHashes) {
+            for (User.Builder user : visible.getUsersBuilderList()) {
+                user.getTokensBuilderList().forEach(UserToken.Builder::clearDigest);
+                if (user.hasPassword()) {
+                    user.setPassword(PasswordHash.getDefaultInstance());
+                }
+            }
+        }
+        return visible.build();
+    }
+
+    /** One line for the history and the audit log. */
+    public static String of(AccessChange change) {
+        String name = change.getName();
+        return switch (change.getChangeCase()) {
+            case SET_ENABLED -> change.getSetEnabled() ? "enable authentication" : "disable authentication";
+            case ADD_USER ->
+                "add user " + name + " with roles " + change.getAddUser().getRolesList();
+            case DELETE_USER -> "delete user " + name;
+            case SET_PASSWORD -> "set the password of user " + name;
+            case DELETE_PASSWORD -> "delete the password of user " + name;
+            case SET_CERTIFICATE -> (change.getSetCertificate() ? "allow" : "forbid") + " certificates of user " + name;
+            case ADD_TOKEN -> "add token " + change.getAddToken().getName() + " of user " + name;
+            case DELETE_TOKEN -> "delete token " + change.getDeleteToken() + " of user " + name;
+            case GRANT_ROLE -> "grant role " + change.getGrantRole() + " to user " + name;
+            case REVOKE_ROLE -> "revoke role " + change.getRevokeRole() + " from user " + name;
+            case ADD_ROLE -> "add role " + name;
+            case DELETE_ROLE -> "delete role " + name;
+            case GRANT_PREFIX -> "grant " + of(change.getGrantPrefix()) + " to role " + name;
+            case REVOKE_PREFIX -> "revoke " + of(change.getRevokePrefix()) + " from role " + name;
+            case INSTALL ->
+                "install " + change.getInstall().getUsersCount() + " users and "
+                        + change.getInstall().getRolesCount() + " roles";
+            case CHANGE_NOT_SET -> "an unknown change";
+        };
+    }
+
+    private static String of(PrefixGrant grant) {
+        return (grant.getRead() ? "read " : "") + (grant.getRead() && grant.getWrite() ? "and " : "")
+                + (grant.getWrite() ? "write " : "") + "on prefix \"" + TextFormat.escapeBytes(grant.getPrefix())
+                + "\"";
+    }
+}

@@ -1,0 +1,77 @@
+package io.ringkv.auth.rules;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.PrefixGrant;
+import java.util.List;
+
+/** What one user may do. Immutable. */
+public final class Rights {
+    /** The rights of servers and managers. No user can have this name. */
+    public static final Rights MEMBER = new Rights("(member)", Requirement.MEMBER, List.of());
+
+    /** The rights of everybody while authentication is disabled. */
+    public static final Rights UNCHECKED = new Rights("", Requirement.MEMBER, List.of());
+
+    private final String user;
+    private final Requirement highest;
+    private final boolean isAdmin;
+    private final KeyRanges reads;
+    private final KeyRanges writes;
+
+    Rights(String user, Requirement highest, List<PrefixGrant> grants) {
+        this.user = user;
+        this.highest = highest;
+        this.isAdmin = highest != Requirement.USER;
+        this.reads = new KeyRanges(grants.stream().filter(PrefixGrant::getRead).map(PrefixGrant::getPrefix));
+        this.writes =
+                new KeyRanges(grants.stream().filter(PrefixGrant::getWrite).map(PrefixGrant::getPrefix));
+    }
+
+    /** The same rights for another user. */
+    Rights(String user, Rights same) {
+        this.user = user;
+        this.highest = same.highest;
+        this.isAdmin = same.isAdmin;
+        this.reads = same.reads;
+        this.writes = same.writes;
+    }
+
+    /** Empty while authentication is disabled. */
+    public String user() {
+        return user;
+    }
+
+    public boolean meets(Requirement requirement) {
+        return highest.compareTo(requirement) >= 0;
+    }
+
+    public boolean mayRead(byte[] bytes, int offset, int length) {
+        return isAdmin || reads.contains(bytes, offset, length);
+    }
+
+    public boolean mayWrite(byte[] bytes, int offset, int length) {
+        return isAdmin || writes.contains(bytes, offset, length);
+    }
+
+    /** Whether every key from {@code start} up to {@code end} may be read; an empty end is unbounded. */
+    public boolean mayReadRange(byte[] start, byte[] end) {
+        return isAdmin || reads.covers(start, end);
+    }
+
+    public boolean mayReadPrefix(byte[] prefix) {
+        return mayReadRange(prefix, KeyRanges.after(prefix));
+    }
+
+    /** Fails with PERMISSION_DENIED unless the requirement is met. */
+    public void require(Requirement requirement, String action) {
+        if (!meets(requirement)) {
+            throw denied(requirement == Requirement.ADMIN ? "the role admin" : "to be a server or manager", action);
+        }
+    }
+
+    /** The error for a right that is missing. */
+    public RingKvException denied(String needed, String action) {
+        return new RingKvException(ErrorCode.PERMISSION_DENIED, "User " + user + " needs " + needed + " for " + action);
+    }
+}

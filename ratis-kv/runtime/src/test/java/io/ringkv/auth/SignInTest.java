@@ -1,0 +1,153 @@
+package io.ringkv.auth;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.Claim;
+import io.ringkv.auth.rules.Policy;
+import io.ringkv.auth.rules.Rights;
+import io.ringkv.client.Credentials;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.PasswordHash;
+import io.ringkv.rpc.User;
+import io.ringkv.rpc.support.AccessRulesFile;
+import io.ringkv.rpc.support.Secrets;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class SignInTest {
+    private static final PeerIdentity PLAINTEXT = new PeerIdentity(false, false, null);
+    private static final PasswordHash HASH = Secrets.hash("right", 1_000);
+    private static final AccessRules RULES = AccessRules.newBuilder()
+            .setVersion(1)
+            .setEnabled(true)
+            .addUsers(User.newBuilder().setName("ann").setPassword(HASH).addRoles("admin"))
+            .build();
+
+    private final Queue<Runnable> hashes = new ArrayDeque<>();
+    private long nanos;
+    private final NanoClock clock = () -> nanos;
+    private final Authenticator authenticator = new Authenticator(hashes::add, clock);
+
+    private CompletableFuture<ByteString> start(String password, String host) {
+        return authenticator.prove(new Policy(RULES), new Claim(Claim.Kind.PASSWORD, "ann", password), host);
+    }
+
+    private boolean accepts(String password, String host) {
+        CompletableFuture<ByteString> proof = start(password, host);
+        Stream.ofNullable(hashes.poll()).forEach(Runnable::run);
+        return proof.join().equals(HASH.getHash());
+    }
+
+    @Test
+    void hashesAPasswordOnceAndNotOnTheCallersThread() {
+        CompletableFuture<ByteString> first = start("right", "a");
+        assertThat(start("right", "b")).isSameAs(first).isNotDone();
+        hashes.remove().run();
+
+        assertThat(first).isCompletedWithValue(HASH.getHash());
+        assertThat(start("right", "c")).isCompletedWithValue(HASH.getHash());
+        assertThat(hashes).isEmpty();
+    }
+
+    @Test
+    void comparesNoGuessOfAThrottledAddressNotEvenTheCachedPassword() {
+        assertThat(accepts("right", "a")).isTrue();
+        for (int i = 0; i < Authenticator.GUESSES_BURST; i++) {
+            assertThat(accepts("wrong " + i, "a")).isFalse();
+        }
+
+        assertThatThrownBy(() -> start("right", "a").join()).hasMessageContaining("SIGN_IN_THROTTLED");
+        assertThat(accepts("right", "b")).isTrue();
+        nanos += TimeUnit.MILLISECONDS.toNanos(Authenticator.GUESS_INTERVAL_MILLIS);
+        assertThat(accepts("right", "a")).isTrue();
+    }
+
+    @Test
+    void anOutdatedPasswordThatIsRepeatedLocksNobodyOut() {
+        for (int i = 0; i < 3 * Authenticator.GUESSES_BURST; i++) {
+            assertThat(accepts("old", "a")).isFalse();
+        }
+
+        assertThat(accepts("right", "a")).isTrue();
+    }
+
+    @Test
+    void aChangedPasswordEndsTheRightsOfAnOpenConnection(@TempDir Path directory) throws Exception {
+        try (AccessControl access = server(directory)) {
+            access.enforce(RULES);
+            Caller caller = access.authenticate(
+                            Credentials.password("ann", "right").authorization(), PLAINTEXT, null, "test")
+                    .get();
+            assertThat(caller.rights(null).user()).isEqualTo("ann");
+
+            access.enforce(RULES.toBuilder()
+                    .setVersion(2)
+                    .setUsers(0, RULES.getUsers(0).toBuilder().setPassword(Secrets.hash("new", 1_000)))
+                    .build());
+
+            assertThatThrownBy(() -> caller.rights(null)).isInstanceOf(RingKvException.class);
+            assertThat(access.enforce(RULES)).as("older rules").isFalse();
+        }
+    }
+
+    @Test
+    void aServerThatMayHaveMissedTheEnablingWaitsForAManager(@TempDir Path directory) throws Exception {
+        try (AccessControl access = server(directory)) {
+            assertThat(access.anonymous(null).rights(null)).isSameAs(Rights.UNCHECKED);
+            access.enforce(RULES.toBuilder().setEnabled(false).build());
+            assertThat(access.store()).isTrue();
+        }
+        Path file = directory.resolve(AccessRulesFile.NAME);
+        assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(file)))
+                .isEqualTo("rw-------");
+        try (AccessControl access = server(directory)) {
+            assertThatThrownBy(() -> access.anonymous(null).rights(null)).hasMessageContaining("STARTING");
+            access.confirm();
+            assertThat(access.anonymous(null).rights(null)).isSameAs(Rights.UNCHECKED);
+        }
+        Files.write(file, new byte[] {1}, StandardOpenOption.APPEND);
+        try (AccessControl access = server(directory)) {
+            assertThatThrownBy(() -> access.anonymous(null).rights(null)).hasMessageContaining("STARTING");
+            assertThat(access.storedVersion()).isZero();
+        }
+    }
+
+    private AccessControl server(Path directory) {
+        return new AccessControl(directory, true, clock, InstantSource.fixed(Instant.EPOCH));
+    }
+
+    @Test
+    void theAuditLogEscapesTextCountsWhatItDropsAndRotates(@TempDir Path directory) throws IOException {
+        AuditLog log = new AuditLog(directory, 64 << 10, Runnable::run, InstantSource.fixed(Instant.EPOCH), clock);
+        for (int i = 0; i < AuditLog.REFUSALS_BURST + 3; i++) {
+            log.refusal(new AuditLog.Event("denied", "eve", "h:1", "", "GET", "PERMISSION_DENIED"));
+        }
+        log.command(new AuditLog.Event("command", "ann", "h:2", "h:3", "a\n\"b\"", "OK"));
+
+        List<String> lines = Files.readAllLines(directory.resolve(AuditLog.NAME));
+        assertThat(lines.get(lines.size() - 1).replace('"', '\''))
+                .isEqualTo("{'time':'1970-01-01T00:00:00Z','event':'command','user':'ann','from':'h:2','via':'h:3',"
+                        + "'action':'a\\" + "u000a\\'b\\'','result':'OK','dropped':3}");
+        assertThat(lines.size()
+                        + Files.readAllLines(directory.resolve("audit.log.1")).size())
+                .isEqualTo(AuditLog.REFUSALS_BURST + 1);
+    }
+}

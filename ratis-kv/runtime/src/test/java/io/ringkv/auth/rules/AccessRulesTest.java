@@ -1,0 +1,140 @@
+package io.ringkv.auth.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.ringkv.process.tls.PeerIdentity;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.AuthHeaders;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+final class AccessRulesTest {
+    private static final PeerIdentity PLAINTEXT = new PeerIdentity(false, false, null);
+    private static final ByteString NO_PROOF = ByteString.EMPTY;
+
+    private AccessRules rules = AccessRules.newBuilder()
+            .setMemberSecret(ByteString.copyFromUtf8("secret"))
+            .build();
+
+    private void change(String text) throws TextFormat.ParseException {
+        rules = AccessChanges.apply(rules, TextFormat.parse(text, AccessChange.class));
+    }
+
+    @Test
+    void rangesHoldExactlyTheKeysWithOneOfThePrefixes() {
+        SplittableRandom random = new SplittableRandom(1);
+        List<ByteString> keys = new ArrayList<>(List.of(ByteString.EMPTY));
+        for (int i = 0; keys.get(i).size() < 3; i++) {
+            for (int last : new int[] {0, 1, 2, 0xfe, 0xff}) {
+                keys.add(keys.get(i).concat(ByteString.copyFrom(new byte[] {(byte) last})));
+            }
+        }
+        for (int round = 0; round < 300; round++) {
+            List<ByteString> prefixes =
+                    random.ints(random.nextInt(5), 0, 31).mapToObj(keys::get).toList();
+            KeyRanges ranges = new KeyRanges(prefixes.stream());
+            byte[] start = keys.get(random.nextInt(31)).toByteArray();
+            byte[] end = keys.get(random.nextInt(31)).toByteArray();
+            for (ByteString key : keys) {
+                byte[] bytes = key.toByteArray();
+                boolean isGranted = prefixes.stream().anyMatch(key::startsWith);
+                boolean isScanned = Arrays.compareUnsigned(start, bytes) <= 0
+                        && (end.length == 0 || Arrays.compareUnsigned(bytes, end) < 0);
+
+                assertThat(ranges.contains(bytes, 0, bytes.length)).isEqualTo(isGranted);
+                assertThat(isScanned && ranges.covers(start, end) && !isGranted).isFalse();
+            }
+        }
+    }
+
+    @Test
+    void aRangeMaySpanAdjacentPrefixesButNoGap() {
+        KeyRanges ranges = new KeyRanges(Stream.of("b", "a", "d").map(ByteString::copyFromUtf8));
+
+        assertThat(ranges.covers(new byte[] {'a'}, new byte[] {'c'})).isTrue();
+        assertThat(ranges.covers(new byte[] {'a'}, new byte[] {'e'})).isFalse();
+        assertThat(ranges.covers(new byte[] {'d'}, new byte[0])).isFalse();
+    }
+
+    @Test
+    void keepsAnAdminWhoCanSignInWhileAuthenticationIsEnabled() throws Exception {
+        change("name: 'root' add_user { roles: 'admin' }");
+        assertThatThrownBy(() -> change("set_enabled: true")).hasMessageContaining("without an admin");
+        change("name: 'root' set_certificate: true");
+        change("set_enabled: true");
+
+        for (String last : List.of("delete_user: true", "revoke_role: 'admin'", "set_certificate: false")) {
+            assertThatThrownBy(() -> change("name: 'root' " + last)).hasMessageContaining("without an admin");
+        }
+    }
+
+    @Test
+    void aCertificateSignsInOnlyAUserWhoMayUseOneAndNeverAMember() throws Exception {
+        change("name: 'ann' add_user { certificate: true }");
+        change("name: 'bob' add_user { }");
+        Policy policy = new Policy(rules);
+
+        Rights ann = policy.rightsOf(Claim.of(null, new PeerIdentity(true, false, "ann")), NO_PROOF);
+        assertThat(Objects.requireNonNull(ann).meets(Requirement.ADMIN)).isFalse();
+        for (String name : List.of("bob", "eve", Rights.MEMBER.user(), "")) {
+            assertThat(policy.rightsOf(Claim.of(null, new PeerIdentity(true, false, name)), NO_PROOF))
+                    .isNull();
+        }
+        assertThat(policy.rightsOf(Claim.of(null, new PeerIdentity(true, true, "ann")), NO_PROOF))
+                .isSameAs(Rights.MEMBER);
+    }
+
+    @Test
+    void theMemberSecretCountsOnlyWithoutTls() {
+        Policy policy = new Policy(rules);
+        String header = AuthHeaders.member(rules.getMemberSecret());
+
+        assertThat(policy.rightsOf(Claim.of(header, PLAINTEXT), NO_PROOF)).isSameAs(Rights.MEMBER);
+        assertThat(policy.rightsOf(Claim.of(header, new PeerIdentity(true, false, null)), NO_PROOF))
+                .isNull();
+        assertThat(Policy.NONE.rightsOf(Claim.of("Member ", PLAINTEXT), NO_PROOF))
+                .isNull();
+    }
+
+    @Test
+    void aMalformedHeaderSignsInNobody() throws Exception {
+        change("name: 'ann' add_user { }");
+        for (String header : List.of(
+                "", "Basic", "Basic !", "Basic YW5u", "Basic YW5uOg==", "Bearer rkv.", "Bearer rkv.ann.", "x y")) {
+            assertThat(new Policy(rules).rightsOf(Claim.of(header, PLAINTEXT), NO_PROOF))
+                    .as(header)
+                    .isNull();
+        }
+    }
+
+    @Test
+    void installsACopyOfTheRulesOnlyIntoAClusterWithoutAny() throws Exception {
+        change("name: 'r' add_role: true");
+        change("name: 'r' grant_prefix { prefix: 'a' read: true }");
+        change("name: 'ann' add_user { roles: 'r' tokens { name: 't' digest: '" + "d".repeat(32) + "' } }");
+        AccessRules copy = AccessText.visible(rules, true);
+        AccessChange install = AccessChange.newBuilder().setInstall(copy).build();
+
+        assertThat(copy.getMemberSecret().isEmpty()).isTrue();
+        assertThat(AccessText.visible(rules, false)
+                        .getUsers(0)
+                        .getTokens(0)
+                        .getDigest()
+                        .size())
+                .isZero();
+        assertThat(AccessChanges.apply(AccessRules.getDefaultInstance(), install))
+                .isEqualTo(copy);
+        assertThat(AccessChanges.apply(rules, install)).isEqualTo(rules);
+        change("name: 'bob' add_user { }");
+        assertThatThrownBy(() -> AccessChanges.apply(rules, install)).hasMessageContaining("that has none");
+    }
+}

@@ -1,0 +1,165 @@
+package io.ringkv.manager.service;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.shardmap.ServerRecord;
+import io.ringkv.manager.control.ManagerControl;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Refusal;
+import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.manager.state.command.ChangeAccess;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Answer;
+import io.ringkv.rpc.AttendReply;
+import io.ringkv.rpc.AttendRequest;
+import io.ringkv.rpc.ChangeReply;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.HeartbeatReply;
+import io.ringkv.rpc.HeartbeatRequest;
+import io.ringkv.rpc.RegisterReply;
+import io.ringkv.rpc.support.Secrets;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Sends the access rules to servers and standbys in the replies to their heartbeats, and tracks which version each server
+ * has stored. Thread-safe.
+ */
+public final class AccessDistribution {
+    /** Together below the 2 s that a caller gives one attempt. */
+    private static final long BEFORE_MILLIS = 600;
+
+    private static final long AFTER_MILLIS = 1_000;
+
+    private final ManagerControl control;
+    private final Supplier<ClusterState> state;
+    private final Map<Long, Long> versionsByServer = new ConcurrentHashMap<>();
+    private final Set<CompletableFuture<Boolean>> waiting = ConcurrentHashMap.newKeySet();
+
+    public AccessDistribution(ManagerControl control, Supplier<ClusterState> state) {
+        this.control = control;
+        this.state = state;
+    }
+
+    RegisterReply addTo(RegisterReply reply) {
+        AccessRules rules = state.get().access();
+        return reply.hasServer() && rules.getVersion() > 0
+                ? reply.toBuilder().setAccessRules(rules).build()
+                : reply;
+    }
+
+    HeartbeatReply addTo(HeartbeatReply reply, HeartbeatRequest request) {
+        if (reply.hasRefusal() || reply.getNotLeader()) {
+            return reply;
+        }
+        versionsByServer.put(request.getServerId(), request.getAccessVersion());
+        if (!waiting.isEmpty() && behind(state.get()).isEmpty()) {
+            waiting.forEach(waiter -> waiter.complete(true));
+        }
+        AccessRules rules = state.get().access();
+        return rules.getVersion() > request.getAccessVersion()
+                ? reply.toBuilder().setAccessRules(rules).build()
+                : reply;
+    }
+
+    AttendReply addTo(AttendReply reply, AttendRequest request) {
+        AccessRules rules = state.get().access();
+        return reply.hasManager() && rules.getVersion() > request.getAccessVersion()
+                ? reply.toBuilder().setAccessRules(rules).build()
+                : reply;
+    }
+
+    Answer addTo(Answer answer) {
+        return answer.hasAccess()
+                ? answer.toBuilder()
+                        .setAccess(answer.getAccess().toBuilder().addAllServersBehind(behind(state.get())))
+                        .build()
+                : answer;
+    }
+
+    /** Makes a change, and briefly waits for the servers, so that the caller's next request normally sees it. */
+    CompletionStage<ChangeReply> change(ChangeRequest request, boolean isEncrypted) {
+        AccessChange change = request.getChangeAccess();
+        // Only the leader hears the servers; any other manager is refused at once.
+        boolean waitsBefore = change.getSetEnabled() && !versionsByServer.isEmpty();
+        return awaitServers(waitsBefore ? BEFORE_MILLIS : 0)
+                .thenCompose(before -> control.change(request, present -> command(change, present)))
+                .thenCompose(reply ->
+                        awaitServers(AFTER_MILLIS).thenApply(after -> withNotices(reply, change, isEncrypted)));
+    }
+
+    private ChangeAccess command(AccessChange change, ClusterState present) {
+        long floor = servers(present).mapToLong(this::versionOf).max().orElse(0);
+        boolean hasSecret = !present.access().getMemberSecret().isEmpty();
+        ChangeAccess command =
+                new ChangeAccess(change, hasSecret ? ByteString.EMPTY : Secrets.random(Secrets.DIGEST_BYTES), floor);
+        // An older manager would stop at this command even if it is refused.
+        Refusal refusal = command.decide(present).refusal();
+        if (refusal != null) {
+            throw refusal.toException();
+        }
+        List<String> behind = behind(present);
+        if (change.getSetEnabled() && !present.access().getEnabled() && !behind.isEmpty()) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("These servers have not stored the users, and could restart without authentication: "
+                            + String.join(", ", behind))
+                    .advice("Start them, or remove those that will not return, and try again.")
+                    .build();
+        }
+        return command;
+    }
+
+    private ChangeReply withNotices(ChangeReply reply, AccessChange change, boolean isEncrypted) {
+        ChangeReply.Builder complete = reply.toBuilder();
+        List<String> behind = behind(state.get());
+        if (!behind.isEmpty()) {
+            complete.addNotices(
+                    "These servers have not confirmed the change yet, and apply it when they reach a manager: "
+                            + String.join(", ", behind) + ". See ringkv auth status.");
+        }
+        if (change.getSetEnabled() && !isEncrypted) {
+            complete.addNotices(
+                    "Warning: without TLS, passwords cross the network in plaintext, and anybody who reaches a"
+                            + " peer or Raft port bypasses authentication.");
+        }
+        return complete.build();
+    }
+
+    @SuppressWarnings("CollectionUndefinedEquality") // each waiter equals only itself
+    private CompletionStage<Boolean> awaitServers(long millis) {
+        CompletableFuture<Boolean> waiter = new CompletableFuture<>();
+        waiting.add(waiter);
+        if (millis == 0 || behind(state.get()).isEmpty()) {
+            waiter.complete(true);
+        }
+        return waiter.completeOnTimeout(false, millis, TimeUnit.MILLISECONDS)
+                .whenComplete((done, failure) -> waiting.remove(waiter));
+    }
+
+    private List<String> behind(ClusterState present) {
+        return servers(present)
+                .filter(server -> versionOf(server) != present.access().getVersion())
+                .map(ServerRecord::label)
+                .sorted()
+                .toList();
+    }
+
+    private long versionOf(ServerRecord server) {
+        return versionsByServer.getOrDefault(server.id().value(), 0L);
+    }
+
+    private static Stream<ServerRecord> servers(ClusterState present) {
+        return present.servers().values().stream()
+                .filter(RegisteredServer::isPresent)
+                .map(RegisteredServer::record);
+    }
+}

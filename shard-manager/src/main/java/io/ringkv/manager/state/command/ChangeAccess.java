@@ -1,0 +1,55 @@
+package io.ringkv.manager.state.command;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.AccessText;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.event.AccessChanged;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessRules;
+
+/**
+ * Changes users, roles, or whether authentication is enabled.
+ *
+ * @param memberSecret becomes the cluster's if it has none yet
+ * @param versionFloor the highest version that a server has; above the managers' only if they were restored from an
+ *     older copy
+ */
+public record ChangeAccess(AccessChange change, ByteString memberSecret, long versionFloor) implements ClusterCommand {
+    private static final int FROM_LEVEL = 2;
+
+    @Override
+    public Decision decide(ClusterState state) {
+        if (state.level() < FROM_LEVEL || (state.isPlaced() && state.activeLevel() < FROM_LEVEL)) {
+            return Decision.refuse(
+                    ErrorCode.OPERATION_UNSUPPORTED,
+                    "Users and roles need feature level " + FROM_LEVEL,
+                    "Run ringkv cluster upgrade.");
+        }
+        AccessRules before = state.access();
+        try {
+            return AccessChanges.apply(before, change).equals(before) && versionFloor <= before.getVersion()
+                    ? Decision.nothing()
+                    : Decision.of(new AccessChanged(this));
+        } catch (AccessChanges.Refused e) {
+            return Decision.refuse(e.code(), String.valueOf(e.getMessage()));
+        }
+    }
+
+    @Override
+    public boolean isLeadersDecision() {
+        return false;
+    }
+
+    @Override
+    public <R> R match(Cases<R> cases) {
+        return cases.changeAccess(this);
+    }
+
+    @Override
+    public String toString() {
+        return "ChangeAccess[" + AccessText.of(change) + "]";
+    }
+}
