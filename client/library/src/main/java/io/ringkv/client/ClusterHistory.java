@@ -72,14 +72,32 @@ public final class ClusterHistory {
 
     /** Returns up to {@code limit} of a key's retained changes, newest first. */
     public CompletableFuture<KeyHistory> changes(Bytes key, int limit) {
+        return changes(key, limit, 0, true);
+    }
+
+    /**
+     * Like {@link #changes}, but ends after about 1 MiB. The page is empty if there are no such changes.
+     *
+     * @param before only changes before this revision; 0 for all
+     */
+    public CompletableFuture<KeyHistory> page(Bytes key, int limit, long before) {
+        if (before < 0) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "The revision is " + before + "; it must be 0 or more");
+        }
+        return changes(key, limit, before, false);
+    }
+
+    private CompletableFuture<KeyHistory> changes(Bytes key, int limit, long before, boolean allPages) {
         LimitChecks.checkKeyLength(key.size());
         if (limit < 1) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The limit is " + limit + "; it must be 1 or more");
         }
-        return changes(key, limit, 0, new ArrayList<>());
+        return changes(key, limit, before, allPages, new ArrayList<>());
     }
 
-    private CompletableFuture<KeyHistory> changes(Bytes key, int limit, long before, List<WatchEvent> found) {
+    private CompletableFuture<KeyHistory> changes(
+            Bytes key, int limit, long before, boolean allPages, List<WatchEvent> found) {
         VersionsOp versions = VersionsOp.newBuilder()
                 .setKey(Operations.view(key))
                 .setBeforeRevision(before)
@@ -95,13 +113,14 @@ public final class ClusterHistory {
                             .limit(limit - found.size())
                             .map(Replies::event)
                             .forEach(found::add);
-                    return page.getMore() && found.size() < limit
+                    return allPages && page.getMore() && found.size() < limit
                             ? changes(
                                     key,
                                     limit,
                                     page.getChanges(page.getChangesCount() - 1)
                                             .getEntry()
                                             .getModRevision(),
+                                    true,
                                     found)
                             : Calls.done(new KeyHistory(found, page.getFloor(), page.getRetaining()));
                 });

@@ -233,6 +233,10 @@ final class MultiGet {
         @Override
         protected void succeeded(Reply reply, ShardRecord record) {
             parts--;
+            if (future.isDone()) {
+                // The read has failed, so further values would only take memory.
+                return;
+            }
             try {
                 took(reply, record);
                 if (listener != null) {

@@ -35,8 +35,24 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>Thread-safe. It may have 1000 reads and writes, on 64 shards, with 2 MiB of keys and written values.
  */
 public final class Transaction {
-    /** @param revision the shard had reached at least this revision when the key was read */
-    private record Read(Optional<KeyValue> entry, long revision) {
+    /**
+     * @param revision the shard had reached at least this revision when the key was read
+     * @param lacksValue whether the key exists and only its metadata was read
+     */
+    private record Read(Optional<KeyValue> entry, long revision, boolean lacksValue) {
+        /** Keeps the first revisions, so that a change between the two reads is a conflict. */
+        Read completedBy(Read later) {
+            if (!lacksValue || later.lacksValue) {
+                return this;
+            }
+            Bytes value = later.entry.map(KeyValue::value).orElse(Bytes.empty());
+            return new Read(
+                    entry.map(first -> new KeyValue(
+                            first.key(), value, first.createRevision(), first.modRevision(), first.version())),
+                    revision,
+                    false);
+        }
+
         long modRevision() {
             return entry.map(KeyValue::modRevision).orElse(0L);
         }
@@ -95,6 +111,39 @@ public final class Transaction {
     /** Reads a key with its revisions as it is stored, without this transaction's own writes. */
     public CompletableFuture<Optional<KeyValue>> getStored(Bytes key) {
         return fetch(List.of(key)).thenApply(fetched -> entryOf(key));
+    }
+
+    /**
+     * Reads several keys as they are stored, in one round trip. Those that do not exist are left out.
+     *
+     * @param valueBytesMax the read fails with FRAME_TOO_LARGE as soon as the values that it has fetched exceed this
+     */
+    public CompletableFuture<Map<Bytes, KeyValue>> getStored(Collection<Bytes> keys, long valueBytesMax) {
+        List<Bytes> wanted = List.copyOf(keys);
+        return fetch(wanted, false, valueBytesMax).thenApply(fetched -> entriesOf(wanted));
+    }
+
+    /** Like {@link #getStored(Collection, long)}, but fetches no values. */
+    public CompletableFuture<Map<Bytes, KeyValue>> getMetadata(Collection<Bytes> keys) {
+        List<Bytes> wanted = List.copyOf(keys);
+        return fetch(wanted, true, Long.MAX_VALUE).thenApply(fetched -> entriesOf(wanted));
+    }
+
+    /** Reads when a key expires as it is stored; empty if it does not exist. */
+    public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key) {
+        // Every change of the expiry changes the key's revision, which is read first and checked last.
+        return getMetadata(List.of(key))
+                .thenCompose(read -> new Leases(calls).expiryOf(key, timeout))
+                .whenComplete((expiry, failure) -> countReply());
+    }
+
+    /** Sets the value of a key, and keeps the TTL or lease that it has, as changed by this transaction's own writes. */
+    public synchronized Transaction putKeepingExpiry(Bytes key, Bytes value) {
+        TxnWrite.Builder put = Operations.putWrite(key, value);
+        TxnWrite earlier = writes.get(key);
+        return write(
+                key,
+                (earlier == null ? put.setKeepExpiry(true) : earlier.toBuilder().setItem(put.getItem())).build());
     }
 
     /** Sets the value of a key, and removes its TTL or lease. */
@@ -209,15 +258,29 @@ public final class Transaction {
     }
 
     private CompletableFuture<?> fetch(List<Bytes> keys) {
+        return fetch(keys, false, Long.MAX_VALUE);
+    }
+
+    private CompletableFuture<?> fetch(List<Bytes> keys, boolean revisionsOnly, long valueBytesMax) {
         List<Bytes> missing;
         synchronized (this) {
             missing = keys.stream()
-                    .filter(key -> !reads.containsKey(key))
+                    .filter(key -> !reads.containsKey(key) || (!revisionsOnly && reads.get(key).lacksValue))
                     .distinct()
                     .toList();
-            checkRoom(missing.size());
+            checkRoom((int)
+                    missing.stream().filter(key -> !reads.containsKey(key)).count());
         }
-        return missing.isEmpty() ? Calls.done(true) : multiGet(missing, false, this::fetched);
+        if (missing.isEmpty()) {
+            return Calls.done(true);
+        }
+        return multiGet(missing, revisionsOnly, (part, found, reply) -> {
+            if (found.values().stream().mapToLong(entry -> entry.value().size()).sum() > valueBytesMax) {
+                throw new RingKvException(
+                        ErrorCode.FRAME_TOO_LARGE, "The values that are read exceed " + valueBytesMax + " bytes");
+            }
+            fetched(part, found, reply, revisionsOnly);
+        });
     }
 
     private CompletableFuture<MultiGetResult> multiGet(
@@ -226,10 +289,26 @@ public final class Transaction {
         return new MultiGet(calls.core(), keys, options, listener).start();
     }
 
-    private synchronized void fetched(List<Bytes> keys, Map<Bytes, KeyValue> found, Reply reply) {
+    private synchronized void fetched(
+            List<Bytes> keys, Map<Bytes, KeyValue> found, Reply reply, boolean revisionsOnly) {
+        countReply();
+        for (Bytes key : keys) {
+            Optional<KeyValue> entry = Optional.ofNullable(found.get(key));
+            reads.merge(
+                    key,
+                    new Read(entry, reply.getRevisionSeen(), revisionsOnly && entry.isPresent()),
+                    Read::completedBy);
+        }
+    }
+
+    private synchronized void countReply() {
         replies++;
-        keys.forEach(
-                key -> reads.putIfAbsent(key, new Read(Optional.ofNullable(found.get(key)), reply.getRevisionSeen())));
+    }
+
+    private Map<Bytes, KeyValue> entriesOf(List<Bytes> keys) {
+        Map<Bytes, KeyValue> entries = new LinkedHashMap<>();
+        keys.forEach(key -> entryOf(key).ifPresent(entry -> entries.put(key, entry)));
+        return Collections.unmodifiableMap(entries);
     }
 
     private synchronized Optional<KeyValue> entryOf(Bytes key) {

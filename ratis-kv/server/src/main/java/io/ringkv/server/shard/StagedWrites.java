@@ -35,17 +35,15 @@ public final class StagedWrites {
             read(write.getItem(), command);
             byte[] key = InternalKey.data(command.array(), command.keyOffset(), command.keyLength());
             byte[] earlier = staged.get(key);
-            evaluator.evaluate(
-                    command,
-                    earlier == null ? changes.record(key) : ChangeSet.isTombstone(earlier) ? null : earlier,
-                    changes.revision() + 1);
+            byte[] before = earlier == null ? changes.record(key) : ChangeSet.isTombstone(earlier) ? null : earlier;
+            evaluator.evaluate(command, before, changes.revision() + 1);
             byte[] after = evaluator.after();
             number = evaluator.number();
             if (evaluator.code() != ErrorCode.OK) {
                 refusal = new OperationOutcome(
                         evaluator.code(), DataRecord.modRevisionOf(changes.record(key)), 0, index, null, 0, false);
             } else if (after != null) {
-                staged.put(key, ChangeSet.isTombstone(after) ? after : withExpiry(after, write));
+                staged.put(key, ChangeSet.isTombstone(after) ? after : withExpiry(before, after, write));
             }
         }
     }
@@ -68,7 +66,15 @@ public final class StagedWrites {
                 body.length);
     }
 
-    private byte[] withExpiry(byte[] record, TxnWrite write) {
+    private byte[] withExpiry(byte @Nullable [] before, byte[] record, TxnWrite write) {
+        if (write.getKeepExpiry() && before != null) {
+            DataRecord set = DataRecord.parse(record);
+            return DataRecord.parse(before)
+                    .encodeChanged(
+                            set.modRevision(),
+                            set.version(),
+                            Arrays.copyOfRange(record, set.valueOffset(), record.length));
+        }
         if (write.hasTtlMillis() && write.getTtlMillis() > 0 && write.getTtlMillis() <= Limits.MAX_TTL_MILLIS) {
             return DataRecord.parse(record).encodeExpiring(changes.now() + write.getTtlMillis());
         }

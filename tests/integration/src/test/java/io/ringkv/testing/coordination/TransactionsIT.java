@@ -18,6 +18,7 @@ import io.ringkv.client.ReadFreshness;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Transaction;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
@@ -77,6 +78,21 @@ class TransactionsIT {
                 .isInstanceOfSatisfying(
                         RingKvException.class,
                         failure -> assertThat(failure.code()).isEqualTo(code));
+    }
+
+    @Test
+    void aValueThatIsReadAfterItsMetadataMustHaveTheSameRevision(EmbeddedCluster cluster) {
+        Bytes key = Bytes.utf8("metadata");
+        cluster.client().put(key, text(1), PATIENT.withTtl(Duration.ofHours(1))).join();
+        Transaction stale = cluster.client().begin(TIMEOUT);
+        assertThat(stale.getMetadata(List.of(key)).join()).containsOnlyKeys(key);
+        cluster.client()
+                .transact(other -> other.putKeepingExpiry(key, text(2)).get(key), PATIENT)
+                .join();
+
+        assertThat(stale.get(key).join()).contains(text(2));
+        assertThat(stale.expiry(key).join().orElseThrow().remaining()).isPresent();
+        assertFails(ErrorCode.TXN_CONFLICT, stale.blocking()::commit);
     }
 
     @Test
