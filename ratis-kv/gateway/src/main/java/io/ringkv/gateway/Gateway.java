@@ -29,6 +29,7 @@ import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
 import java.net.InetSocketAddress;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -170,7 +171,7 @@ public final class Gateway implements AutoCloseable {
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
         OriginCheck origins = new OriginCheck(hosts);
         Supplier<Protocol> http = () -> new HttpProtocol(routes, origins);
-        open("resp", config.resp(), RespProtocol.factory(store));
+        open("resp", config.resp(), RespProtocol.factory(store, InstantSource.system()));
         open("json", config.json(), () -> new JsonLinesProtocol(store));
         open("http", config.http(), http);
         if (config.http().kind() == PortSetting.Kind.AUTO) {

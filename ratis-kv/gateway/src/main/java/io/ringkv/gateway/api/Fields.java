@@ -4,11 +4,15 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Consistency;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.DurationText;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.net.Failures;
 import java.math.BigInteger;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -24,7 +28,8 @@ final class Fields {
     private static final Pattern WHOLE_NUMBER = Pattern.compile("[-+]?[0-9]{1,19}");
 
     /** Null often stands for a missing key or a failed computation. Ignoring it here would make a different write. */
-    private static final Set<String> NEVER_NULL = Set.of("ifRevision", "ifValue", "delta");
+    private static final Set<String> NEVER_NULL =
+            Set.of("ifRevision", "ifValue", "delta", "ttl", "lease", "guard", "revision");
 
     private final String kind;
     private final Map<?, ?> left;
@@ -41,6 +46,15 @@ final class Fields {
 
     static Fields ofQuery(Request request) {
         return new Fields("parameter", request.parameters());
+    }
+
+    /** Adds an argument that is part of the path. */
+    Fields with(String name, Bytes value) {
+        Map<Object, @Nullable Object> all = new LinkedHashMap<>(left);
+        if (all.put(name, value) != null) {
+            throw invalid(name, "belongs in the path");
+        }
+        return new Fields(kind, all);
     }
 
     @Nullable
@@ -109,6 +123,46 @@ final class Fields {
             throw invalid(name, "must be a whole number of at most 64 bits");
         }
         return Long.parseLong(text);
+    }
+
+    /** Takes a revision of a shard. */
+    @Nullable
+    Long revision(String name) {
+        Long revision = number(name);
+        if (revision != null && revision < 1) {
+            throw invalid(name, "must be 1 or more");
+        }
+        return revision;
+    }
+
+    /** Takes a whole number of seconds, or a text such as 1m30s. */
+    @Nullable
+    Duration duration(String name) {
+        Object value = take(name);
+        if (value == null) {
+            return null;
+        }
+        String text = value.toString();
+        try {
+            return DurationText.parse(WHOLE_NUMBER.matcher(text).matches() ? text + "s" : text);
+        } catch (IllegalArgumentException e) {
+            throw invalid(name, "must be a number of seconds or a duration such as 1m30s, of at most 365 days");
+        }
+    }
+
+    /** Takes an array of objects. */
+    List<Fields> objects(String name) {
+        if (!(take(name) instanceof List<?> items)) {
+            throw invalid(name, "must be an array");
+        }
+        List<Fields> objects = new ArrayList<>();
+        for (Object item : items) {
+            if (!(item instanceof Map<?, ?> object)) {
+                throw invalid(name, "must hold only objects");
+            }
+            objects.add(ofObject(object));
+        }
+        return objects;
     }
 
     /** A parameter without a value is true. */

@@ -1,12 +1,13 @@
 package io.ringkv.gateway.api;
 
 import io.ringkv.client.Bytes;
-import io.ringkv.client.Consistency;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.http.Handler;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
 import io.ringkv.gateway.http.Routes;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The routes under {@code /v1/}, and the OpenAPI document that describes them. */
@@ -42,9 +45,18 @@ public final class HttpApi {
         routes.add("PUT", "/v1/kv/{key}", http::put);
         // The method of curl -d.
         routes.add("POST", "/v1/kv/{key}", http::put);
-        routes.add("DELETE", "/v1/kv/{key}", request -> http.change(request, Write.delete(request.decodedVariable())));
+        routes.add("DELETE", "/v1/kv/{key}", http::delete);
         routes.add("POST", "/v1/increment/{key}", http::increment);
         routes.add("POST", "/v1/batch", http::batch);
+        routes.add("POST", "/v1/txn", http::transaction);
+        routes.add("DELETE", "/v1/prefix/{prefix}", http.withPath("prefix", JsonApi::deletePrefix));
+        routes.add("GET", "/v1/history/{key}", http.withPath("key", JsonHistory::history));
+        routes.add("GET", "/v1/watch/{key}", new WatchRoute(store));
+        routes.add("GET", "/v1/ttl/{key}", http.withPath("key", JsonLeases::ttl));
+        routes.add("POST", "/v1/leases", http::grant);
+        routes.add("GET", "/v1/leases", request -> http.run(request, Fields.ofQuery(request), JsonLeases::list));
+        routes.add("PUT", "/v1/leases/{lease}", http.withPath("lease", JsonLeases::renew));
+        routes.add("DELETE", "/v1/leases/{lease}", http.withPath("lease", JsonLeases::revoke));
         routes.add("GET", "/v1/scan", http::scan);
         routes.add("GET", "/v1/status", http::status);
         routes.get("/openapi.json", request -> Response.of(200, "application/json", openApi()));
@@ -62,12 +74,46 @@ public final class HttpApi {
         return Response.json(200, document);
     }
 
+    /** A route whose variable is the argument with this name. */
+    private Handler withPath(String name, BiFunction<Fields, Store, Operation> reader) {
+        return request -> run(request, Fields.ofQuery(request).with(name, request.decodedVariable()), reader);
+    }
+
+    private CompletableFuture<Response> run(
+            Request request, Fields fields, BiFunction<Fields, Store, Operation> reader) {
+        refuseConditions(request);
+        Operation operation = reader.apply(fields, store);
+        fields.end();
+        if (!operation.isRead() && idempotencyKeyOf(request) != null) {
+            throw Failures.invalid("Idempotency-Key applies only to /v1/kv/, /v1/increment/ and /v1/batch");
+        }
+        return operation.action().apply(request.memory()).thenApply(HttpApi::ok);
+    }
+
+    private CompletableFuture<Response> transaction(Request request) {
+        if (idempotencyKeyOf(request) != null) {
+            throw JsonTransaction.idempotencyRefusal();
+        }
+        Fields.ofQuery(request).end();
+        return run(request, Fields.ofObject(Json.parse(bodyOf(request))), JsonTransaction::of);
+    }
+
+    /** The TTL is a parameter or a field of the body. */
+    private CompletableFuture<Response> grant(Request request) {
+        Fields fields = Fields.ofQuery(request);
+        if (!request.body().isEmpty()) {
+            fields.end();
+            fields = Fields.ofObject(Json.parse(bodyOf(request)));
+        }
+        return run(request, fields, JsonLeases::grant);
+    }
+
     private CompletableFuture<Response> get(Request request) {
         Fields query = Fields.ofQuery(request);
-        Consistency consistency = query.consistency();
+        Supplier<CompletableFuture<KeyValue>> read = api.getOf(request.decodedVariable(), query);
         query.end();
         Preconditions conditions = Preconditions.of(request);
-        return api.get(request.decodedVariable(), consistency).thenApply(entry -> {
+        return read.get().thenApply(entry -> {
             if (!conditions.matchHolds(Optional.of(entry))) {
                 return Response.error(412, conditions.failure(Optional.of(entry)));
             }
@@ -83,11 +129,18 @@ public final class HttpApi {
     }
 
     private CompletableFuture<Response> put(Request request) {
-        return change(request, Write.put(request.decodedVariable(), bodyOf(request)));
+        Fields query = Fields.ofQuery(request);
+        Write write = Write.put(request.decodedVariable(), bodyOf(request)).expiring(JsonLeases.expiryOf(query));
+        query.end();
+        return change(request, write);
+    }
+
+    private CompletableFuture<Response> delete(Request request) {
+        Fields.ofQuery(request).end();
+        return change(request, Write.delete(request.decodedVariable()));
     }
 
     private CompletableFuture<Response> change(Request request, Write write) {
-        Fields.ofQuery(request).end();
         Preconditions conditions = Preconditions.of(request);
         Expectation expectation = conditions.expectation();
         String once = idempotencyKeyOf(request);
@@ -158,7 +211,7 @@ public final class HttpApi {
     private static void refuseConditions(Request request) {
         if (!Preconditions.of(request).isEmpty()) {
             throw Failures.invalid(
-                    "If-Match and If-None-Match apply only to /v1/kv/; a batch has its conditions in its body");
+                    "If-Match and If-None-Match apply only to /v1/kv/; a batch or transaction has its conditions in its body");
         }
     }
 

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The operations whose arguments and results are the same over HTTP and as JSON lines. */
@@ -44,11 +45,28 @@ final class JsonApi {
         };
     }
 
+    /** Reads a write outside a batch, where a put may have a TTL or lease. */
+    static Write expiringWriteOf(String operation, Fields fields) {
+        Write write = writeOf(operation, fields);
+        return write.kind() == Write.Kind.PUT ? write.expiring(JsonLeases.expiryOf(fields)) : write;
+    }
+
+    static Operation deletePrefix(Fields fields, Store store) {
+        Bytes prefix = fields.requiredBytes("prefix", "prefixEncoding");
+        if (prefix.isEmpty()) {
+            throw Failures.invalid("The prefix is empty, which would delete all keys");
+        }
+        return new Operation(
+                List.of(),
+                false,
+                memory -> store.deletePrefix(prefix, memory).thenApply(count -> Json.document("deleted", count)));
+    }
+
     static Bytes keyOf(Fields fields) {
         return fields.requiredBytes("key", "keyEncoding");
     }
 
-    private static @Nullable Expectation expectationOf(Fields fields) {
+    static @Nullable Expectation expectationOf(Fields fields) {
         List<Expectation> conditions = new ArrayList<>();
         Long revision = fields.number("ifRevision");
         if (revision != null && revision < 1) {
@@ -64,21 +82,14 @@ final class JsonApi {
             conditions.add(Expectation.absent());
         }
         if (conditions.size() > 1) {
-            throw Failures.invalid("A write may have only one of ifRevision, ifValue and ifAbsent");
+            throw Failures.invalid("An operation may have only one of ifRevision, ifValue and ifAbsent");
         }
         return conditions.isEmpty() ? null : conditions.get(0);
     }
 
     static List<Write> batchOf(Fields fields) {
-        if (!(fields.take("operations") instanceof List<?> operations)) {
-            throw fields.invalid("operations", "must be an array");
-        }
         List<Write> writes = new ArrayList<>();
-        for (Object operation : operations) {
-            if (!(operation instanceof Map<?, ?> object)) {
-                throw fields.invalid("operations", "must hold only objects");
-            }
-            Fields item = Fields.ofObject(object);
+        for (Fields item : fields.objects("operations")) {
             writes.add(writeOf(Objects.requireNonNullElse(item.text("op"), ""), item));
             item.end();
         }
@@ -112,11 +123,19 @@ final class JsonApi {
         return object;
     }
 
-    /** Fails with KEY_NOT_FOUND if the key does not exist. */
-    CompletableFuture<KeyValue> get(Bytes key, Consistency consistency) {
-        return store.get(key, ReadOptions.defaults().withConsistency(consistency))
-                .thenApply(entry -> entry.orElseThrow(() -> new RingKvException(
-                        ErrorCode.KEY_NOT_FOUND, "The key " + Failures.quoted(key.toUtf8()) + " does not exist")));
+    /** Reads the arguments of a get besides its key. The read fails with KEY_NOT_FOUND if the key does not exist. */
+    Supplier<CompletableFuture<KeyValue>> getOf(Bytes key, Fields fields) {
+        Consistency consistency = fields.consistency();
+        Long revision = fields.revision("revision");
+        return () -> (revision == null
+                        ? store.get(key, ReadOptions.defaults().withConsistency(consistency))
+                        : store.getAt(key, revision))
+                .thenApply(entry -> entry.orElseThrow(() -> notFound(key)));
+    }
+
+    static RingKvException notFound(Bytes key) {
+        return new RingKvException(
+                ErrorCode.KEY_NOT_FOUND, "The key " + Failures.quoted(key.toUtf8()) + " does not exist");
     }
 
     static ScanRequest scanOf(Fields fields) {

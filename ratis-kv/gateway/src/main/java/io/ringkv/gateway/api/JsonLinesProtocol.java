@@ -2,7 +2,7 @@ package io.ringkv.gateway.api;
 
 import io.netty.buffer.ByteBuf;
 import io.ringkv.client.Bytes;
-import io.ringkv.client.Consistency;
+import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** One JSON object per line in each direction. An invalid request gets an error, and the connection stays open. */
@@ -29,9 +29,6 @@ public final class JsonLinesProtocol implements Protocol {
     private final Store store;
     private final JsonApi api;
     private final LineReader lines = new LineReader("JSON lines", Json.REQUEST_BYTES_MAX);
-
-    private record Operation(
-            List<Bytes> keys, boolean isRead, Function<Reservation, CompletableFuture<Map<String, Object>>> action) {}
 
     /** Starts a connection. */
     public JsonLinesProtocol(Store store) {
@@ -74,15 +71,14 @@ public final class JsonLinesProtocol implements Protocol {
         return switch (name) {
             case "get" -> {
                 Bytes key = JsonApi.keyOf(fields);
-                Consistency consistency = fields.consistency();
+                Supplier<CompletableFuture<KeyValue>> read = api.getOf(key, fields);
                 yield new Operation(
                         List.of(key),
                         true,
-                        memory -> api.get(key, consistency)
-                                .thenApply(entry -> JsonApi.describe(entry, true, Json.document())));
+                        memory -> read.get().thenApply(entry -> JsonApi.describe(entry, true, Json.document())));
             }
             case "put", "delete", "increment" -> {
-                Write write = JsonApi.writeOf(name, fields);
+                Write write = JsonApi.expiringWriteOf(name, fields);
                 String once = fields.text("idempotencyKey");
                 yield new Operation(
                         List.of(write.key()),
@@ -101,9 +97,21 @@ public final class JsonLinesProtocol implements Protocol {
                 ScanRequest scan = JsonApi.scanOf(fields);
                 yield new Operation(List.of(), true, memory -> api.scan(scan, memory));
             }
+            case "txn" -> JsonTransaction.of(fields, store);
+            case "deletePrefix" -> JsonApi.deletePrefix(fields, store);
+            case "history" -> JsonHistory.history(fields, store);
+            case "ttl" -> JsonLeases.ttl(fields, store);
+            case "grant" -> JsonLeases.grant(fields, store);
+            case "renew" -> JsonLeases.renew(fields, store);
+            case "revoke" -> JsonLeases.revoke(fields, store);
+            case "leases" -> JsonLeases.list(fields, store);
             case "status" -> new Operation(List.of(), true, memory -> api.status());
             case "ping" -> new Operation(List.of(), true, memory -> CompletableFuture.completedFuture(Json.document()));
-            default -> throw fields.invalid("op", "must be get, put, delete, increment, batch, scan, status or ping");
+            default ->
+                throw fields.invalid(
+                        "op",
+                        "must be get, put, delete, increment, batch, txn, deletePrefix, scan, history, ttl, grant,"
+                                + " renew, revoke, leases, status or ping; a watch needs HTTP");
         };
     }
 
@@ -123,19 +131,19 @@ public final class JsonLinesProtocol implements Protocol {
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return CompletableFuture.completedFuture(memory)
-                    .thenCompose(operation.action)
+                    .thenCompose(operation.action())
                     .exceptionally(failure -> Json.error(Failures.of(failure)))
                     .thenApply(document -> encode(document, id));
         }
 
         @Override
         public List<Bytes> keys() {
-            return operation.keys;
+            return operation.keys();
         }
 
         @Override
         public boolean isRead() {
-            return operation.isRead;
+            return operation.isRead();
         }
     }
 }

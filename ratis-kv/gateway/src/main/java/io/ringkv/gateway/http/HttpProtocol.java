@@ -21,6 +21,7 @@ import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.Reservation;
 import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,6 +49,13 @@ public final class HttpProtocol implements Protocol {
     /** The status of the refusal that ends this connection, if its code does not determine it. */
     private int refusalStatus;
 
+    /** The body that is being sent. No further request is read then. */
+    private @Nullable BodyStream stream;
+
+    private boolean isChunked;
+    private boolean hasLastResponse;
+    private boolean closed;
+
     /** Starts a connection. */
     public HttpProtocol(Routes routes, OriginCheck origins) {
         this.routes = routes;
@@ -56,6 +64,11 @@ public final class HttpProtocol implements Protocol {
 
     @Override
     public @Nullable Call next(ByteBuf input, boolean ended) {
+        if (stream != null) {
+            return nextPiece(stream, ended);
+        } else if (hasLastResponse) {
+            return Call.last(new byte[0]);
+        }
         while (input.isReadable()) {
             int before = input.readableBytes();
             List<Object> parts = decoder.step(input);
@@ -72,6 +85,24 @@ public final class HttpProtocol implements Protocol {
             }
         }
         return null;
+    }
+
+    /** Each piece is a call, so the connection asks for it only when it has room. A client that stops sending has left. */
+    private Call nextPiece(BodyStream open, boolean inputEnded) {
+        if (open.hasEnded() || inputEnded) {
+            return Call.last(isChunked ? chunk(new byte[0]) : new byte[0]);
+        }
+        return memory -> open.next(memory).thenApply(piece -> isChunked && piece.length > 0 ? chunk(piece) : piece);
+    }
+
+    private static byte[] chunk(byte[] piece) {
+        byte[] size = (Integer.toHexString(piece.length) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+        return ByteBuffer.allocate(size.length + piece.length + 2)
+                .put(size)
+                .put(piece)
+                .put((byte) '\r')
+                .put((byte) '\n')
+                .array();
     }
 
     private @Nullable Call take(HttpObject part) {
@@ -127,6 +158,10 @@ public final class HttpProtocol implements Protocol {
 
     @Override
     public byte[] refusal(RingKvException reason) {
+        if (stream != null) {
+            // A stream reports its own failures. It found no memory for a piece, and only lags.
+            return new byte[0];
+        }
         int status = reason.code() == ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED ? 408 : refusalStatus;
         return (status == 0 ? Response.error(reason) : Response.error(status, reason)).encode(true, "close");
     }
@@ -134,6 +169,25 @@ public final class HttpProtocol implements Protocol {
     @Override
     public int idleSeconds() {
         return IDLE_SECONDS;
+    }
+
+    @Override
+    public long heldBytes() {
+        return stream == null ? 0 : stream.heldBytes();
+    }
+
+    @Override
+    public boolean isStreaming() {
+        return stream != null;
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        if (stream != null) {
+            stream.close();
+            stream = null;
+        }
     }
 
     private final class Exchange implements Call {
@@ -146,25 +200,34 @@ public final class HttpProtocol implements Protocol {
         }
 
         @Override
-        public boolean isLast() {
-            return !HttpUtil.isKeepAlive(request);
-        }
-
-        @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             boolean isHead = request.method().name().equals("HEAD");
             String method = isHead ? "GET" : request.method().name();
             String[] target = AUTHORITY.matcher(request.uri()).replaceFirst("").split("\\?", 2);
             Request parsed = new Request(
                     method, target[0], target.length > 1 ? target[1] : "", "", request.headers(), content, memory);
-            String connection = isLast() ? "close" : request.protocolVersion().isKeepAliveDefault() ? "" : "keep-alive";
+            hasLastResponse = !HttpUtil.isKeepAlive(request);
+            String connection =
+                    hasLastResponse ? "close" : request.protocolVersion().isKeepAliveDefault() ? "" : "keep-alive";
             return CompletableFuture.completedFuture(parsed)
                     .thenCompose(checked -> {
                         origins.check(checked);
                         return routes.handle(checked);
                     })
                     .exceptionally(failure -> Response.error(Failures.of(failure)))
-                    .thenApply(response -> response.encode(!isHead, connection));
+                    .thenApply(response -> response.stream() == null
+                            ? response.encode(!isHead, connection)
+                            : beginStream(response, isHead));
+        }
+
+        private byte[] beginStream(Response response, boolean isHead) {
+            stream = response.stream();
+            isChunked = request.protocolVersion().isKeepAliveDefault();
+            hasLastResponse = true;
+            if (closed || isHead) {
+                close();
+            }
+            return (isChunked ? response.with("Transfer-Encoding", "chunked") : response).encode(false, "close");
         }
 
         @Override

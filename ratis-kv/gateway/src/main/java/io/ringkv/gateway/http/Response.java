@@ -12,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP response. Unless its headers say otherwise, a browser neither caches it, runs it, frames it, nor gives it to
@@ -20,8 +21,13 @@ import java.util.concurrent.TimeUnit;
  * @param status such as 200
  * @param headers in printable ASCII; they replace default headers whose names are spelled the same
  * @param body must not be modified
+ * @param stream sent in place of the body, after which the connection is closed; null for none
  */
-public record Response(int status, Map<String, String> headers, byte[] body) {
+public record Response(
+        int status,
+        Map<String, String> headers,
+        byte[] body,
+        @Nullable BodyStream stream) {
     private static final Map<String, String> DEFAULT_HEADERS = new TreeMap<>(Map.of(
             "Cache-Control", "no-store",
             "Content-Security-Policy", "default-src 'none'; sandbox",
@@ -37,6 +43,11 @@ public record Response(int status, Map<String, String> headers, byte[] body) {
                 throw new IllegalArgumentException("header: " + Failures.quoted(name) + " (expected: printable ASCII)");
             }
         });
+    }
+
+    /** Creates a response without a stream. */
+    public Response(int status, Map<String, String> headers, byte[] body) {
+        this(status, headers, body, null);
     }
 
     /** Returns a response with a body of this type. */
@@ -85,13 +96,13 @@ public record Response(int status, Map<String, String> headers, byte[] body) {
     public Response with(String name, String value) {
         Map<String, String> more = new LinkedHashMap<>(headers);
         more.put(name, value);
-        return new Response(status, more, body);
+        return new Response(status, more, body, stream);
     }
 
     /** @param connection the value of the header Connection; empty for none */
     byte[] encode(boolean withBody, String connection) {
         Map<String, String> all = new LinkedHashMap<>(headers);
-        if (status != 304) {
+        if (status != 304 && stream == null) {
             all.put("Content-Length", Integer.toString(body.length));
         }
         DEFAULT_HEADERS.forEach(all::putIfAbsent);

@@ -53,6 +53,13 @@ public final class Json {
         return document;
     }
 
+    /** Returns a new top-level object with one field. */
+    public static Map<String, Object> document(String field, Object value) {
+        Map<String, Object> document = document();
+        document.put(field, value);
+        return document;
+    }
+
     /** Returns the document of an error. */
     public static Map<String, Object> error(RingKvException failure) {
         Map<String, Object> error = new LinkedHashMap<>();

@@ -2,15 +2,22 @@ package io.ringkv.gateway.kv;
 
 import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.ClusterHistory;
 import io.ringkv.client.CompareAndSetResult;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.FencingToken;
 import io.ringkv.client.GetResult;
+import io.ringkv.client.KeyExpiry;
+import io.ringkv.client.KeyHistory;
 import io.ringkv.client.KeyValue;
+import io.ringkv.client.Leases;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanCursor;
 import io.ringkv.client.ScanPage;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.Watch;
+import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
@@ -21,6 +28,7 @@ import io.ringkv.gateway.net.Reservation;
 import io.ringkv.rpc.ClusterStatus;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -77,6 +85,65 @@ public final class Store {
         return client.get().get(key, options).thenApply(GetResult::entry);
     }
 
+    /** Reads a key as it was at a revision of its shard. */
+    public CompletableFuture<Optional<KeyValue>> getAt(Bytes key, long revision) {
+        return client.get().history().get(key, revision);
+    }
+
+    /** Reads the keys that exist, without their values. */
+    public CompletableFuture<Map<Bytes, KeyValue>> metadata(List<Bytes> keys) {
+        return client.get().begin(ReadOptions.defaults().timeout()).getMetadata(keys);
+    }
+
+    /** Returns when a key expires; empty if it does not exist. */
+    public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key) {
+        return client.get().expiry(key, ReadOptions.defaults());
+    }
+
+    /** Reads one page of a key's changes, newest first. See {@link ClusterHistory#page}. */
+    public CompletableFuture<KeyHistory> history(Bytes key, int limit, long before, Reservation memory) {
+        memory.need(SCAN_BYTES);
+        return client.get().history().page(key, limit, before);
+    }
+
+    /** Starts a watch, which the caller must close. */
+    public CompletableFuture<Watch> watch(WatchRequest request) {
+        return client.get().watch(request);
+    }
+
+    /** Returns the interface for leases. */
+    public Leases leases() {
+        return client.get().leases();
+    }
+
+    /**
+     * Runs steps as one transaction over any shards, again after a conflict, and returns their results. If a step throws,
+     * nothing is written.
+     *
+     * @param guard a lock that must still be held; null for none
+     */
+    public <T> CompletableFuture<List<T>> transact(
+            List<Step<T>> steps, @Nullable FencingToken guard, Reservation memory) {
+        return client.get()
+                .transact(transaction ->
+                        TransactionView.run(guard == null ? transaction : transaction.guard(guard), steps, memory));
+    }
+
+    /** Deletes the keys with a prefix one by one, and returns their number. */
+    public CompletableFuture<Long> deletePrefix(Bytes prefix, Reservation memory) {
+        memory.need(KEY_SCAN_BYTES);
+        return client.get().deletePrefix(prefix).exceptionally(failure -> {
+            throw partlyDeleted(failure);
+        });
+    }
+
+    /** The error for a deletion of several keys that has stopped at some point. */
+    public static RingKvException partlyDeleted(Throwable failure) {
+        RingKvException reason = Failures.of(failure);
+        return new RingKvException(
+                ErrorCode.OUTCOME_UNKNOWN, "Some of the keys may have been deleted before " + reason.code(), reason);
+    }
+
     /** Applies a write. */
     public CompletableFuture<Written> write(Write write) {
         return write(write, WriteOptions.defaults());
@@ -89,7 +156,9 @@ public final class Store {
                 : claim(idempotencyKey, batchOf(List.of(write))).thenCompose(options -> write(write, options));
     }
 
-    private CompletableFuture<Written> write(Write write, WriteOptions options) {
+    private CompletableFuture<Written> write(Write write, WriteOptions given) {
+        WriteOptions options =
+                new WriteOptions(given.timeout(), given.idempotencyKey(), Optional.ofNullable(write.expiry()));
         RingKvClient kv = client.get();
         Expectation expectation = write.expectation();
         if (expectation != null) {

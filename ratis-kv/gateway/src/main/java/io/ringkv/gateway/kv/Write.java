@@ -3,6 +3,7 @@ package io.ringkv.gateway.kv;
 import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.Expiry;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import org.jspecify.annotations.Nullable;
@@ -15,13 +16,15 @@ import org.jspecify.annotations.Nullable;
  * @param value the new value of a PUT
  * @param delta what an INCREMENT adds
  * @param expectation the condition of a PUT or DELETE; null for none
+ * @param expiry the TTL or lease of a PUT outside a batch; null for none
  */
 public record Write(
         Kind kind,
         Bytes key,
         Bytes value,
         long delta,
-        @Nullable Expectation expectation) {
+        @Nullable Expectation expectation,
+        @Nullable Expiry expiry) {
 
     /** What a write does. */
     public enum Kind {
@@ -38,22 +41,27 @@ public record Write(
 
     /** Sets a value. */
     public static Write put(Bytes key, Bytes value) {
-        return new Write(Kind.PUT, key, value, 0, null);
+        return new Write(Kind.PUT, key, value, 0, null, null);
     }
 
     /** Removes a key. */
     public static Write delete(Bytes key) {
-        return new Write(Kind.DELETE, key, Bytes.empty(), 0, null);
+        return new Write(Kind.DELETE, key, Bytes.empty(), 0, null, null);
     }
 
     /** Adds to a counter. */
     public static Write increment(Bytes key, long delta) {
-        return new Write(Kind.INCREMENT, key, Bytes.empty(), delta, null);
+        return new Write(Kind.INCREMENT, key, Bytes.empty(), delta, null, null);
     }
 
     /** Returns a copy of a PUT or DELETE with this condition. */
     public Write expecting(@Nullable Expectation condition) {
-        return new Write(kind, key, value, delta, condition);
+        return new Write(kind, key, value, delta, condition, expiry);
+    }
+
+    /** Returns a copy of a PUT with this TTL or lease. */
+    public Write expiring(@Nullable Expiry changed) {
+        return new Write(kind, key, value, delta, expectation, changed);
     }
 
     void addTo(Batch.Builder batch) {

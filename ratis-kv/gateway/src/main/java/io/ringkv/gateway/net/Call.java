@@ -38,4 +38,19 @@ public interface Call {
     static Call of(byte[] reply) {
         return memory -> CompletableFuture.completedFuture(reply);
     }
+
+    /** Returns a call whose reply is known, and after which the connection is closed. */
+    static Call last(byte[] reply) {
+        return new Call() {
+            @Override
+            public CompletableFuture<byte[]> run(Reservation memory) {
+                return CompletableFuture.completedFuture(reply);
+            }
+
+            @Override
+            public boolean isLast() {
+                return true;
+            }
+        };
+    }
 }

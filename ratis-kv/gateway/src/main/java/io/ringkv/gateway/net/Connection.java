@@ -97,7 +97,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext context, Object message) {
         ByteBuf bytes = (ByteBuf) message;
         try {
-            if (!closing) {
+            if (!closing && !protocol.isStreaming()) {
                 inputSeconds = hasPartialRequest() ? inputSeconds : 0;
                 input = input.isReadable() ? input.discardReadBytes() : Unpooled.buffer(bytes.readableBytes());
                 input.writeBytes(bytes);
@@ -129,6 +129,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
         ticks.cancel(false);
         closing = true;
         pipeline.close();
+        protocol.close();
         chargeInput();
         account.add(-output.readableBytes());
         output = Unpooled.EMPTY_BUFFER;
@@ -156,7 +157,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
             pipeline.start();
         }
         account.settle(!pipeline.isEmpty());
-        channel.config().setAutoRead(!inputEnded && (closing || awaitsInput));
+        channel.config().setAutoRead(!inputEnded && (closing || awaitsInput || protocol.isStreaming()));
         if (closing && !isBusy()) {
             linger();
         }
@@ -209,7 +210,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
         if (closing || !input.isReadable()) {
             input = Unpooled.EMPTY_BUFFER;
         }
-        long bytes = closing ? 0 : partialBytes + input.capacity();
+        long bytes = closing ? 0 : partialBytes + input.capacity() + protocol.heldBytes();
         account.add(bytes - chargedInputBytes);
         chargedInputBytes = bytes;
     }

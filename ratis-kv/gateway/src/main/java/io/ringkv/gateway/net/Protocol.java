@@ -20,6 +20,19 @@ public interface Protocol {
     /** Encodes an error as a reply. */
     byte[] refusal(RingKvException reason);
 
+    /** What it keeps between requests. The memory limit counts it. */
+    default long heldBytes() {
+        return 0;
+    }
+
+    /** Whether it makes calls without reading requests. Input is then read only to notice its end. */
+    default boolean isStreaming() {
+        return false;
+    }
+
+    /** Called when the connection is closed. */
+    default void close() {}
+
     /** The time after which a connection without requests is closed; 0 for never. */
     default int idleSeconds() {
         return 0;

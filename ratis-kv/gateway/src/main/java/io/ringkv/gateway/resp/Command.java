@@ -24,8 +24,16 @@ record Command(String name, List<Bytes> arguments) {
     static final class Refusal extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
+        /** Whether Redis finds the mistake when it queues the command, and not only when it runs it. */
+        final boolean abortsTransaction;
+
         Refusal(String message) {
+            this(message, false);
+        }
+
+        Refusal(String message, boolean abortsTransaction) {
             super(message, null, false, false);
+            this.abortsTransaction = abortsTransaction;
         }
     }
 
@@ -40,7 +48,8 @@ record Command(String name, List<Bytes> arguments) {
     Command expect(int fewest, int most) {
         if (arguments.size() < fewest || arguments.size() > most) {
             throw new Refusal(
-                    "ERR wrong number of arguments for " + Failures.quoted(name.toLowerCase(Locale.ROOT)) + " command");
+                    "ERR wrong number of arguments for " + Failures.quoted(name.toLowerCase(Locale.ROOT)) + " command",
+                    true);
         }
         return this;
     }

@@ -24,6 +24,10 @@ enum Resp {
         return value.map(Resp::bulk).orElseGet(() -> nil.getBytes(StandardCharsets.US_ASCII));
     }
 
+    byte[] nullArray() {
+        return this == V2 ? line("*-1") : value(Optional.empty());
+    }
+
     /** @param items names and values in turn */
     byte[] map(List<byte[]> items) {
         return this == V2 ? array(items) : join("%" + items.size() / 2, items);

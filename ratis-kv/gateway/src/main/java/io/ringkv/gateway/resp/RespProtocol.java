@@ -4,17 +4,17 @@ import io.netty.buffer.ByteBuf;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Protocol;
-import io.ringkv.gateway.net.Reservation;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -26,31 +26,35 @@ public final class RespProtocol implements Protocol {
     private static final String REDIS_VERSION = "7.0.0";
 
     private static final int NAME_BYTES_MAX = 255;
-    private static final Set<String> WRITES = Set.of("SET", "DEL", "INCR", "INCRBY", "DECR", "DECRBY");
+    private static final Set<String> NOT_QUEUED = Set.of("SCAN", "DBSIZE", "HELLO", "CLIENT");
     private static final Map<String, String> CONFIGURATION = Map.of("SAVE", "", "APPENDONLY", "yes", "DATABASES", "1");
 
     private final RespReader reader = new RespReader();
     private final StringCommands strings;
     private final KeyScan scans;
+    private final MultiExec transaction;
+    private final InstantSource clock;
     private final long id;
     private Resp resp = Resp.V2;
     private Optional<Bytes> name = Optional.empty();
 
-    /** Clients send a whole transaction before they read the refusal of MULTI. Its writes must not run one by one. */
-    private boolean inRefusedTransaction;
-
-    private RespProtocol(StringCommands strings, KeyScan scans, long id) {
-        this.strings = strings;
+    private RespProtocol(Store store, KeyScan scans, InstantSource clock, long id) {
+        this.strings = new StringCommands(store);
+        this.transaction = new MultiExec(store);
         this.scans = scans;
+        this.clock = clock;
         this.id = id;
     }
 
-    /** Returns the source of the protocols for the connections of one port. */
-    public static Supplier<Protocol> factory(Store store) {
-        StringCommands strings = new StringCommands(store);
+    /**
+     * Returns the source of the protocols for the connections of one port.
+     *
+     * @param clock turns the absolute times of commands into TTLs
+     */
+    public static Supplier<Protocol> factory(Store store, InstantSource clock) {
         KeyScan scans = new KeyScan(store);
         AtomicLong ids = new AtomicLong();
-        return () -> new RespProtocol(strings, scans, ids.incrementAndGet());
+        return () -> new RespProtocol(store, scans, clock, ids.incrementAndGet());
     }
 
     @Override
@@ -62,8 +66,10 @@ public final class RespProtocol implements Protocol {
         try {
             return words.isEmpty() ? Call.of(new byte[0]) : callOf(Command.of(words), words.get(0));
         } catch (Command.Refusal e) {
+            transaction.refused();
             return Call.of(Resp.error(String.valueOf(e.getMessage())));
         } catch (RingKvException e) {
+            transaction.refused();
             return Call.of(refusal(e));
         }
     }
@@ -73,33 +79,65 @@ public final class RespProtocol implements Protocol {
         return Resp.error(reason);
     }
 
+    @Override
+    public long heldBytes() {
+        return transaction.heldBytes();
+    }
+
     private Call callOf(Command command, Bytes typed) {
-        if (inRefusedTransaction && WRITES.contains(command.name())) {
-            throw new Command.Refusal(
-                    "ERR the write was not applied, because it follows a refused MULTI; send DISCARD first");
-        }
         return switch (command.name()) {
-            case "GET" -> strings.get(command, resp);
-            case "SET" -> strings.set(command, resp);
-            case "DEL" -> strings.delete(command);
-            case "EXISTS" -> strings.exists(command);
-            case "MGET" -> strings.multiGet(command, resp);
-            case "INCR" -> strings.increment(command.expect(1, 1), 1);
-            case "DECR" -> strings.increment(command.expect(1, 1), -1);
-            case "INCRBY" -> strings.increment(command.expect(2, 2), command.integer(1));
-            case "DECRBY" -> strings.increment(command.expect(2, 2), negated(command.integer(1)));
-            case "SCAN" -> scans.scan(command);
-            case "DBSIZE" -> scans.count(command);
-            case "QUIT" -> new Quit();
-            default -> Call.of(answer(command, typed));
+            case "QUIT" -> Call.last(Resp.OK);
+            case "WATCH" -> transaction.watch(command);
+            case "MULTI", "EXEC", "DISCARD" -> control(command.expect(0, 0));
+            default ->
+                transaction.isOpen()
+                        ? Call.of(transaction.add(command, queued(command, typed)))
+                        : immediate(command, typed);
         };
     }
 
-    private static long negated(long decrement) {
-        if (decrement == Long.MIN_VALUE) {
-            throw new Command.Refusal("ERR decrement would overflow");
+    private Call control(Command command) {
+        return switch (command.name()) {
+            case "MULTI" -> Call.of(transaction.multi());
+            case "EXEC" -> transaction.exec(resp);
+            default -> Call.of(transaction.discard());
+        };
+    }
+
+    private Call immediate(Command command, Bytes typed) {
+        return switch (command.name()) {
+            case "GET" -> strings.get(command, resp);
+            case "SET", "SETEX", "PSETEX" -> strings.set(SetCommand.of(command, clock), resp);
+            case "SETNX" -> strings.setIfAbsent(command);
+            case "DEL" -> strings.delete(command);
+            case "INCR", "DECR", "INCRBY", "DECRBY" -> strings.increment(command, CommandSteps.deltaOf(command));
+            case "TTL", "PTTL" -> strings.ttl(command);
+            case "SCAN" -> scans.scan(command);
+            case "DBSIZE" -> scans.count(command);
+            default -> {
+                Step<byte[]> step = CommandSteps.of(command, resp, clock);
+                yield step == null ? Call.of(answer(command, typed)) : strings.atomically(step);
+            }
+        };
+    }
+
+    private Step<byte[]> queued(Command command, Bytes typed) {
+        if (NOT_QUEUED.contains(command.name())) {
+            throw new Command.Refusal("ERR Command not allowed inside a transaction");
         }
-        return -decrement;
+        try {
+            Step<byte[]> step = CommandSteps.of(command, resp, clock);
+            return step == null ? replying(answer(command, typed)) : step;
+        } catch (Command.Refusal e) {
+            if (e.abortsTransaction) {
+                throw e;
+            }
+            return replying(Resp.error(String.valueOf(e.getMessage())));
+        }
+    }
+
+    private static Step<byte[]> replying(byte[] reply) {
+        return new Step<>(List.of(), Step.Reads.NOTHING, view -> reply);
     }
 
     /** Answers a command that needs no data. */
@@ -117,13 +155,15 @@ public final class RespProtocol implements Protocol {
             case "INFO" ->
                 Resp.bulk("# Server\r\nredis_version:" + REDIS_VERSION + "\r\nredis_mode:standalone\r\nringkv_version:"
                         + BuildVersion.withCommit() + "\r\nloading:0\r\nrole:master\r\n");
-            default -> {
-                inRefusedTransaction = command.name().equals("MULTI")
-                        || (inRefusedTransaction
-                                && !Set.of("EXEC", "DISCARD", "RESET").contains(command.name()));
-                yield Resp.error("ERR unknown command " + Failures.quoted(typed.toUtf8())
-                        + ", RingKV supports GET SET DEL EXISTS MGET INCR INCRBY DECR DECRBY SCAN DBSIZE PING");
+            case "UNWATCH" -> {
+                command.expect(0, 0);
+                yield transaction.isOpen() ? Resp.OK : transaction.reset();
             }
+            default ->
+                throw new Command.Refusal(
+                        "ERR unknown command " + Failures.quoted(typed.toUtf8())
+                                + ", RingKV supports strings, counters, expiry and transactions; see docs/redis.md",
+                        true);
         };
     }
 
@@ -184,17 +224,5 @@ public final class RespProtocol implements Protocol {
         }
         String value = CONFIGURATION.get(command.option(1));
         return resp.map(value == null ? List.of() : List.of(Resp.bulk(command.argument(1)), Resp.bulk(value)));
-    }
-
-    private static final class Quit implements Call {
-        @Override
-        public CompletableFuture<byte[]> run(Reservation memory) {
-            return CompletableFuture.completedFuture(Resp.OK);
-        }
-
-        @Override
-        public boolean isLast() {
-            return true;
-        }
     }
 }

@@ -2,20 +2,19 @@ package io.ringkv.gateway.resp;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.kv.Write;
 import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
-import java.util.Arrays;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
@@ -31,9 +30,7 @@ import org.jspecify.annotations.Nullable;
  * operation starts, and none is answered before it ends, so they take effect at its instant, one after the other.
  */
 final class StringCommands {
-    private static final int MULTI_GET_BYTES_MAX = 8 << 20;
-
-    /** The keys of a command with several are handled so many at a time. */
+    /** The keys of a DEL that cannot be a transaction are deleted so many at a time. */
     private static final int WAVE_KEYS = 128;
 
     /** A larger value is not kept for the rest of a run, because the memory limit does not count it. */
@@ -74,106 +71,93 @@ final class StringCommands {
         return new Get(command.expect(1, 1).key(), resp);
     }
 
-    Call set(Command command, Resp resp) {
-        Write write = Write.put(command.expect(2, Integer.MAX_VALUE).key(), command.argument(1));
-        Set<String> options = new HashSet<>();
-        for (int at = 2; at < command.arguments().size(); at++) {
-            if (!Set.of("NX", "XX", "GET").contains(command.option(at))) {
-                throw command.unsupported(at);
-            }
-            options.add(command.option(at));
-        }
-        boolean ifAbsent = options.contains("NX");
-        boolean ifPresent = options.contains("XX");
-        if (options.isEmpty()) {
-            return new Put(write);
-        } else if (ifAbsent && ifPresent) {
-            throw new Command.Refusal("ERR syntax error");
-        }
-        byte[] nil = resp.value(Optional.empty());
-        if (ifAbsent && !options.contains("GET")) {
+    /** Runs a command as a transaction of its own. */
+    Call atomically(Step<byte[]> step) {
+        return new KeysCall(
+                step.keys(),
+                memory -> store.transact(List.of(step), null, memory).thenApply(replies -> replies.get(0)));
+    }
+
+    Call set(SetCommand set, Resp resp) {
+        Write write = set.write();
+        List<Bytes> keys = List.of(write.key());
+        if (set.keepsTtl() || set.hasExpired()) {
+            return atomically(set.step(resp));
+        } else if (set.ifPresent() || set.returnsOld()) {
             return new KeysCall(
-                    List.of(write.key()),
-                    memory -> store.write(write.expecting(Expectation.absent())).handle((written, failure) -> {
-                        if (failure != null && Failures.of(failure).code() != ErrorCode.KEY_EXISTS) {
-                            throw Failures.of(failure);
-                        }
-                        return failure == null ? Resp.OK : nil;
-                    }));
+                    keys,
+                    memory -> store.update(write, set.returnsOld() ? ReadOptions.defaults() : WITHOUT_VALUE, old -> {
+                                memory.need(
+                                        old.map(entry -> entry.value().size()).orElse(0));
+                                return set.appliesIf(old.isPresent());
+                            })
+                            .thenApply(updated -> set.reply(
+                                    resp,
+                                    updated.written().isPresent(),
+                                    updated.before().map(KeyValue::value))));
+        } else if (set.ifAbsent()) {
+            return create(write, Resp.OK, resp.value(Optional.empty()));
         }
-        boolean returnsOld = options.contains("GET");
+        return write.expiry() == null
+                ? new Put(write)
+                : new KeysCall(keys, memory -> store.write(write).thenApply(written -> Resp.OK));
+    }
+
+    Call setIfAbsent(Command command) {
+        return create(Write.put(command.expect(2, 2).key(), command.argument(1)), Resp.integer(1), Resp.integer(0));
+    }
+
+    private Call create(Write write, byte[] ifCreated, byte[] ifPresent) {
         return new KeysCall(
                 List.of(write.key()),
-                memory -> store.update(write, returnsOld ? ReadOptions.defaults() : WITHOUT_VALUE, old -> {
-                            memory.need(old.map(entry -> entry.value().size()).orElse(0));
-                            return old.isPresent() ? !ifAbsent : !ifPresent;
-                        })
-                        .thenApply(updated -> returnsOld
-                                ? resp.value(updated.before().map(KeyValue::value))
-                                : updated.written().isPresent() ? Resp.OK : nil));
+                memory -> store.write(write.expecting(Expectation.absent())).handle((written, failure) -> {
+                    if (failure != null && Failures.of(failure).code() != ErrorCode.KEY_EXISTS) {
+                        throw Failures.of(failure);
+                    }
+                    return failure == null ? ifCreated : ifPresent;
+                }));
     }
 
     Call increment(Command command, long delta) {
         return new Increment(command.key(), delta);
     }
 
+    Call ttl(Command command) {
+        Bytes key = command.expect(1, 1).key();
+        return new KeysCall(
+                List.of(key),
+                memory -> store.expiry(key)
+                        .thenApply(
+                                found -> Ttls.reply(command, found.isPresent(), found.flatMap(KeyExpiry::remaining))));
+    }
+
+    /** Atomic, unless that exceeds the limits of a transaction or the cluster's feature level has none. */
     Call delete(Command command) {
         List<Bytes> keys = command.keys();
-        return new KeysCall(keys, memory -> {
-            AtomicLong deleted = new AtomicLong();
-            return forEach(
-                            keys,
-                            index -> store.write(Write.delete(keys.get(index)))
-                                    .thenAccept(written -> deleted.addAndGet(written.revision() == 0 ? 0 : 1)))
-                    .handle((done, failure) -> {
-                        if (failure == null) {
-                            return Resp.integer(deleted.get());
-                        }
-                        throw keys.size() == 1
-                                ? Failures.of(failure)
-                                : new RingKvException(
-                                        ErrorCode.OUTCOME_UNKNOWN,
-                                        "Some of the keys may have been deleted",
-                                        Failures.of(failure));
+        if (keys.size() == 1) {
+            return new KeysCall(keys, memory -> deleteEach(keys));
+        }
+        Call atomic = atomically(CommandSteps.delete(keys));
+        return new KeysCall(
+                keys,
+                memory -> atomic.run(memory).exceptionallyCompose(failure -> {
+                    RingKvException reason = Failures.of(failure);
+                    if (reason.code() != ErrorCode.TXN_TOO_LARGE && reason.code() != ErrorCode.OPERATION_UNSUPPORTED) {
+                        throw reason;
+                    }
+                    return deleteEach(keys).exceptionally(stopped -> {
+                        throw Store.partlyDeleted(stopped);
                     });
-        });
+                }));
     }
 
-    Call exists(Command command) {
-        List<Bytes> keys = command.keys();
-        return new KeysCall(keys, memory -> {
-            AtomicLong found = new AtomicLong();
-            return forEach(
-                            keys,
-                            index -> store.get(keys.get(index), WITHOUT_VALUE)
-                                    .thenAccept(entry -> found.addAndGet(entry.isPresent() ? 1 : 0)))
-                    .thenApply(done -> Resp.integer(found.get()));
-        });
-    }
-
-    /** Reads the keys one by one, because the client's multi-get would collect values of any size first. */
-    Call multiGet(Command command, Resp resp) {
-        List<Bytes> keys = command.keys();
-        return new KeysCall(keys, memory -> {
-            byte[][] values = new byte[keys.size()][];
-            AtomicLong bytes = new AtomicLong();
-            return forEach(
-                            keys,
-                            index -> store.get(keys.get(index), ReadOptions.defaults())
-                                    .thenAccept(entry -> {
-                                        if (bytes.addAndGet(entry.map(found ->
-                                                                found.value().size())
-                                                        .orElse(0))
-                                                > MULTI_GET_BYTES_MAX) {
-                                            throw new RingKvException(
-                                                    ErrorCode.FRAME_TOO_LARGE,
-                                                    "The values of MGET exceed " + MULTI_GET_BYTES_MAX + " bytes");
-                                        }
-                                        memory.need(bytes.get());
-                                        values[index] = resp.value(entry.map(KeyValue::value));
-                                    }))
-                    .thenApply(done -> Resp.array(Arrays.asList(values)));
-        });
+    private CompletableFuture<byte[]> deleteEach(List<Bytes> keys) {
+        AtomicLong deleted = new AtomicLong();
+        return forEach(
+                        keys,
+                        index -> store.write(Write.delete(keys.get(index)))
+                                .thenAccept(written -> deleted.addAndGet(written.revision() == 0 ? 0 : 1)))
+                .thenApply(done -> Resp.integer(deleted.get()));
     }
 
     /** Completes when no operation is running any more, even after a failure, so that later commands stay in order. */

@@ -54,6 +54,15 @@ class JsonLinesProtocolTest {
     }
 
     @Test
+    void survivesDamagedTransactions() {
+        TestConnection.fuzz(JsonLinesProtocolTest::protocol, """
+                {"op":"txn","guard":{"lock":"l","token":1},"operations":[{"op":"put","key":"a","value":"","ttl":"1m30s"}]}
+                {"op":"history","key":"a","limit":10,"before":7}
+                {"op":"renew","lease":"0123456789abcdef0123456789abcdef"}
+                """);
+    }
+
+    @Test
     void survivesDamagedRequests() {
         TestConnection.fuzz(
                 JsonLinesProtocolTest::protocol,

@@ -2,14 +2,18 @@ package io.ringkv.gateway.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.client.Bytes;
+import io.ringkv.client.WatchCursor;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ClusterId;
 import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,7 +114,17 @@ class HttpProtocolTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             /v1/kv/          | x                        | KEY_EMPTY
             /v1/kv/%zz       | x                        | two hexadecimal digits
-            /v1/kv/a?ttl=5   | x                        | parameter 'ttl' is unknown
+            /v1/kv/a?tll=5   | x                        | parameter 'tll' is unknown
+            /v1/kv/a?ttl=0   | x                        | TTL_INVALID
+            /v1/kv/a?ttl=-1  | x                        | ttl must be a number of seconds
+            /v1/kv/a?lease=1 | x                        | 32 hexadecimal digits
+            /v1/kv/a?ttl=1&lease=1 | x                  | only one of ttl and lease
+            /v1/txn          | {"operations":[]}        | must not be empty
+            /v1/txn          | {"operations":[{"op":"check","key":"a"}]} | needs one of
+            /v1/txn          | {"operations":[{"op":"get","key":"a"}],"guard":{"lock":"l"}} | token must be
+            /v1/txn          | {"operations":[{"op":"get","key":"a"}],"guard":null} | guard must not be null
+            /v1/txn          | {"operations":[{"op":"get","key":""}]} | KEY_EMPTY
+            /v1/batch        | {"operations":[{"op":"put","key":"a","value":"b","ttl":1}]} | 'ttl' is unknown
             /v1/increment/a  | 1.5                      | delta must be a whole number
             /v1/increment/a  | {"delta":9223372036854775808} | at most 64 bits
             /v1/batch        | {"operations":[          | INPUT_MALFORMED
@@ -132,13 +146,22 @@ class HttpProtocolTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"/v1/kv/a", "/v1/scan", "/v1/status"})
+    @CsvSource({"/v1/kv/a", "/v1/scan", "/v1/status", "/v1/watch/a", "/v1/history/a", "/v1/ttl/a", "/v1/leases"})
     void refusesAnUnknownParameterOfARead(String path) {
         assertThat(connection.send("GET " + path + "?x=1 HTTP/1.1\r\n\r\n")).contains("parameter 'x' is unknown");
     }
 
     private static String post(String path, String body) {
         return "POST " + path + " HTTP/1.1\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+    }
+
+    @Test
+    void survivesDamagedEventIds() {
+        WatchCursor cursor = WatchCursor.after(new ClusterId(new UUID(1, 2)), Bytes.utf8("a"), 3);
+
+        TestConnection.fuzz(
+                this::protocol,
+                "GET /v1/watch/a?list HTTP/1.1\r\nLast-Event-ID: " + cursor + "." + "0f".repeat(32) + "\r\n\r\n");
     }
 
     @Test

@@ -79,7 +79,8 @@ public final class TestConnection {
         return text;
     }
 
-    void takeReplies(boolean takes) {
+    /** Whether the client takes what is written to it. */
+    public void takeReplies(boolean takes) {
         takesReplies = takes;
     }
 

@@ -8,6 +8,9 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,11 +18,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RespProtocolTest {
-    private static final Supplier<Protocol> PROTOCOLS = RespProtocol.factory(new Store(
-            () -> {
-                throw new RingKvException(ErrorCode.STARTING, "The command is valid");
-            },
-            Runnable::run));
+    private static final Supplier<Protocol> PROTOCOLS = RespProtocol.factory(
+            new Store(
+                    () -> {
+                        throw new RingKvException(ErrorCode.STARTING, "The command is valid");
+                    },
+                    Runnable::run),
+            InstantSource.fixed(Instant.EPOCH));
 
     private final TestConnection connection = new TestConnection(PROTOCOLS.get());
 
@@ -41,7 +46,17 @@ class RespProtocolTest {
             hset a b c              | -ERR unknown command 'hset'
             GET                     | -ERR wrong number of arguments for 'get' command
             GET ""                  | KEY_EMPTY
-            SET a b EX 10           | does not support 'SET EX'
+            SET a b IFEQ c          | does not support 'SET IFEQ'
+            SET a b EX 0            | -ERR invalid expire time in 'set' command
+            SET a b EX 1 PX 1       | -ERR syntax error
+            SET a b EX 1 KEEPTTL    | -ERR syntax error
+            SET a b PX 1            | The command is valid
+            SETEX a 40000000 b      | TTL_INVALID
+            EXPIRE a 9223372036854775807 | -ERR invalid expire time in 'expire' command
+            EXPIRE a 1 NX GT        | not compatible
+            MSET a b c              | -ERR wrong number of arguments for 'mset' command
+            EXEC                    | -ERR EXEC without MULTI
+            DISCARD                 | -ERR DISCARD without MULTI
             SET a b NX XX           | -ERR syntax error
             INCRBY a 1.5            | -ERR value is not an integer
             SCAN x                  | -ERR invalid cursor
@@ -75,14 +90,32 @@ class RespProtocolTest {
         assertThat(connection.isOpen()).isFalse();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"HSET a b c", "GET", "SET '' b", "SCAN 0", "DISCARD now"})
+    void aCommandThatCannotBeQueuedAbortsTheTransaction(String command) {
+        assertThat(connection.send("MULTI\r\n" + command + "\r\nSET a b\r\nEXEC\r\nEXEC\r\n"))
+                .matches("\\+OK\r\n-ERR .*\r\n\\+QUEUED\r\n-EXECABORT .*\r\n-ERR EXEC without MULTI\r\n");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"MULTI", "WATCH a", "UNWATCH", "INCRBY a x", "SET a b NX XX", "PING"})
+    void otherMistakesDoNotAbortIt(String command) {
+        assertThat(connection.send("MULTI\r\n" + command + "\r\nEXEC\r\n")).contains("The command is valid");
+    }
+
     @Test
-    void appliesNoWriteOfARefusedTransaction() {
-        assertThat(connection.send("MULTI\r\nSET a b\r\nEXEC\r\nSET a b\r\n"))
-                .containsSubsequence(
-                        "unknown command 'MULTI'",
-                        "follows a refused MULTI",
-                        "unknown command 'EXEC'",
-                        "The command is valid");
+    void boundsTheQueue() {
+        String large = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + "v".repeat(1_000_000) + "\r\n";
+        for (String commands : List.of("GET a\r\n".repeat(1_001), large.repeat(5))) {
+            assertThat(connection.send("MULTI\r\n" + commands + "EXEC\r\n"))
+                    .containsSubsequence("+QUEUED", "TXN_TOO_LARGE", "-EXECABORT");
+        }
+    }
+
+    @Test
+    void aRefusedWatchKeepsTheTransactionFromCommitting() {
+        assertThat(connection.send("WATCH a ''\r\nMULTI\r\nSET a b\r\nEXEC\r\n"))
+                .endsWith("+QUEUED\r\n*-1\r\n");
     }
 
     @ParameterizedTest
@@ -109,5 +142,19 @@ class RespProtocolTest {
                 PROTOCOLS,
                 "*4\r\n$3\r\nSET\r\n$1\r\nk\r\n$2\r\nvv\r\n$3\r\nGET\r\nHELLO 3 SETNAME \"a\\x41\"\r\n"
                         + "SCAN 12 MATCH a[^b-c\\]]*? COUNT 10\r\nDECRBY n 5\r\nDECR n\r\nDEL a 'b c'\r\nCONFIG GET save");
+    }
+
+    @Test
+    void survivesDamagedTransactions() {
+        TestConnection.fuzz(PROTOCOLS, """
+                WATCH a b
+                MULTI
+                SET a b NX PXAT 1500
+                EXPIRE a -10 GT
+                MSETNX a 1 b 2
+                EXEC
+                SETEX a 10 b
+                TTL a
+                """);
     }
 }

@@ -14,6 +14,8 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.TestConnection;
 import java.lang.reflect.Proxy;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -28,7 +30,8 @@ class SharedOperationsTest {
 
     private final Deque<Runnable> answers = new ArrayDeque<>();
     private final TestConnection connection = new TestConnection(
-            RespProtocol.factory(new Store(this::client, Runnable::run)).get());
+            RespProtocol.factory(new Store(this::client, Runnable::run), InstantSource.fixed(Instant.EPOCH))
+                    .get());
     private long stored;
     private int operations;
 

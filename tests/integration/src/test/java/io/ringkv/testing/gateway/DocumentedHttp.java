@@ -2,6 +2,7 @@ package io.ringkv.testing.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.gson.JsonArray;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
@@ -47,6 +48,14 @@ final class DocumentedHttp {
         this.document = exchange("GET", "/openapi.json", new byte[0]).json();
     }
 
+    String address() {
+        return address;
+    }
+
+    void checkEvent(String type, JsonObject data) {
+        check(data, at(document, "components", "schemas", "Events", "properties", type));
+    }
+
     /** Each documented operation as its method, a space and its path. */
     List<String> operations() {
         return document.getAsJsonObject("paths").entrySet().stream()
@@ -71,7 +80,10 @@ final class DocumentedHttp {
                 },
                 () -> Objects.requireNonNull(last.get()).text());
         Answer answer = Objects.requireNonNull(last.get());
-        String path = target.replaceFirst("\\?.*", "").replaceFirst("^(/v1/\\w+/).*", "$1{key}");
+        String path = target.replaceFirst("\\?.*", "")
+                .replaceFirst("^(/v1/\\w+/).*", "$1{key}")
+                .replace("leases/{key}", "leases/{lease}")
+                .replace("prefix/{key}", "prefix/{prefix}");
         JsonObject responses = at(document, "paths", path, method.toLowerCase(Locale.ROOT), "responses");
         String status = Integer.toString(answer.status);
         JsonObject response = at(responses, responses.has(status) ? status : "default");
@@ -116,7 +128,7 @@ final class DocumentedHttp {
     private void check(JsonElement value, JsonObject schema) {
         if (schema.has("properties")) {
             JsonObject object = value.getAsJsonObject();
-            schema.getAsJsonArray("required")
+            Objects.requireNonNullElse(schema.getAsJsonArray("required"), new JsonArray())
                     .forEach(name -> assertThat(object.keySet()).contains(name.getAsString()));
             object.entrySet().forEach(field -> check(field.getValue(), at(schema, "properties", field.getKey())));
         } else if (schema.has("items")) {

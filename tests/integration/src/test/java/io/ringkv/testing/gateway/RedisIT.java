@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScanArgs;
+import io.lettuce.core.TransactionResult;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.support.HostPort;
@@ -30,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Response;
+import redis.clients.jedis.Transaction;
+import redis.clients.jedis.args.ExpiryOption;
 import redis.clients.jedis.params.ScanParams;
 import redis.clients.jedis.params.SetParams;
 import redis.clients.jedis.resps.ScanResult;
@@ -153,7 +156,7 @@ final class RedisIT {
                             .count())
                     .isEqualTo(40);
         }
-        assertThatThrownBy(() -> jedis.mget(keys)).hasMessageContaining("MGET exceed");
+        assertThatThrownBy(() -> jedis.mget(keys)).hasMessageContaining("exceed 8388608 bytes");
         jedis.del(keys);
     }
 
@@ -207,6 +210,125 @@ final class RedisIT {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // Programs still send SETEX and SETNX.
+    void keysHaveATimeToLive() {
+        assertThat(jedis.setex("ttl", 1_000, "1")).isEqualTo("OK");
+        assertThat(jedis.incr("ttl")).isEqualTo(2);
+        assertThat(jedis.set("ttl", "3", SetParams.setParams().keepTtl())).isEqualTo("OK");
+        assertThat(jedis.ttl("ttl")).isBetween(1L, 1_000L);
+        assertThat(jedis.expire("ttl", 5_000, ExpiryOption.NX)).isZero();
+        assertThat(jedis.expire("ttl", 5_000, ExpiryOption.GT)).isOne();
+        assertThat(jedis.pttl("ttl")).isBetween(1_000_001L, 5_000_000L);
+        assertThat(List.of(jedis.persist("ttl"), jedis.persist("ttl"), jedis.ttl("ttl")))
+                .containsExactly(1L, 0L, -1L);
+        assertThat(jedis.get("ttl")).isEqualTo("3");
+        assertThat(List.of(jedis.expire("ttl", 0), jedis.expire("ttl", 5), jedis.ttl("ttl")))
+                .containsExactly(1L, 0L, -2L);
+        assertThat(List.of(jedis.setnx("ttl", "a"), jedis.setnx("ttl", "b"))).containsExactly(1L, 0L);
+        assertThat(jedis.setGet("ttl", "c", SetParams.setParams().exAt(1))).isEqualTo("a");
+        assertThat(jedis.set("ttl", "d", SetParams.setParams().nx().px(1))).isEqualTo("OK");
+        EmbeddedCluster.await(Duration.ofMinutes(1), () -> !jedis.exists("ttl"), () -> "the expiry");
+    }
+
+    @Test
+    void execRunsItsCommandsInOrderAndGoesOnAfterAnError() {
+        jedis.set("multi:n", "1", SetParams.setParams().ex(1_000));
+        Transaction multi = jedis.multi();
+        multi.incr("multi:n");
+        multi.set("multi:a", "text", SetParams.setParams().ex(100));
+        multi.incr("multi:a");
+        multi.ttl("multi:a");
+        multi.mget("multi:n", "multi:a");
+        multi.msetnx("multi:b", "1", "multi:a", "2");
+        multi.del("multi:a", "multi:b");
+
+        List<Object> replies = new ArrayList<>(multi.exec());
+
+        assertThat(replies.remove(2)).asString().contains("not an integer");
+        assertThat(replies).containsExactly(2L, "OK", 100L, List.of("2", "text"), 0L, 1L);
+        assertThat(jedis.ttl("multi:n")).isPositive();
+        assertThat(jedis.del("multi:n", "multi:a")).isOne();
+    }
+
+    @Test
+    void execFailsOnlyIfAWatchedKeyHasChanged() {
+        try (Jedis other = connect("s2")) {
+            jedis.watch("watched");
+            other.set("watched", "theirs");
+            assertThat(setInTransaction("guarded")).isNull();
+            assertThat(jedis.exists("guarded")).isFalse();
+
+            jedis.watch("watched");
+            other.set("guarded", "theirs");
+            assertThat(setInTransaction("guarded")).containsExactly("OK");
+
+            jedis.watch("watched");
+            other.del("watched");
+            jedis.unwatch();
+            assertThat(setInTransaction("guarded")).containsExactly("OK");
+        }
+    }
+
+    private List<Object> setInTransaction(String key) {
+        Transaction multi = jedis.multi();
+        multi.set(key, "mine");
+        return multi.exec();
+    }
+
+    @Test
+    void noReaderSeesAPartOfAnMsetOrDel() {
+        String[] keys = IntStream.range(0, 8).mapToObj(i -> "whole" + i).toArray(String[]::new);
+        CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
+            try (Jedis other = connect("s2")) {
+                for (int round = 0; round < 4; round++) {
+                    String value = "v" + round;
+                    other.mset(Stream.of(keys)
+                            .flatMap(key -> Stream.of(key, value))
+                            .toArray(String[]::new));
+                    assertThat(other.del(keys)).isEqualTo(keys.length);
+                }
+            }
+        });
+        do {
+            assertThat(jedis.mget(keys).stream().distinct()).hasSize(1);
+        } while (!writer.isDone());
+        writer.join();
+    }
+
+    @Test
+    void aDelBeyondTheLimitsOfATransactionDeletesAllItsKeys() {
+        String[] keys = IntStream.range(0, 600).mapToObj(i -> "many" + i).toArray(String[]::new);
+        jedis.mset(Stream.of(keys).flatMap(key -> Stream.of(key, "v")).toArray(String[]::new));
+
+        assertThat(jedis.del(keys)).isEqualTo(keys.length);
+    }
+
+    @Test
+    void lettuceTransactionsAreRetriedUnlessTheyWatch() {
+        RedisClient client = RedisClient.create("redis://127.0.0.1:" + port("s2"));
+        try (StatefulRedisConnection<String, String> first = client.connect();
+                StatefulRedisConnection<String, String> second = client.connect()) {
+            for (int round = 0; round < 5; round++) {
+                List<CompletableFuture<TransactionResult>> results = Stream.of(first.async(), second.async())
+                        .map(redis -> {
+                            var unused = List.of(redis.multi(), redis.incr("left"), redis.decr("right"));
+                            return redis.exec().toCompletableFuture();
+                        })
+                        .toList();
+                assertThat(results).noneMatch(result -> result.join().wasDiscarded());
+            }
+            assertThat(jedis.mget("left", "right")).containsExactly("10", "-10");
+
+            first.sync().watch("left");
+            jedis.expire("left", 1_000_000);
+            first.sync().multi();
+            assertThat(first.sync().exec().wasDiscarded()).isTrue();
+        } finally {
+            client.shutdown(Duration.ZERO, Duration.ofMinutes(1));
+        }
+    }
+
+    @Test
     void redisToolsWork() throws Exception {
         String port = Integer.toString(port("s3"));
         Assumptions.assumeTrue(
@@ -217,6 +339,9 @@ final class RedisIT {
         assertThat(run("redis-cli -3 -p " + port + " MGET tool1 tool2").lines()).containsExactly("a", "b");
         assertThat(run("redis-cli -p " + port + " --scan --pattern 'tool*'").lines())
                 .containsExactly("tool1", "tool2");
+        assertThat(run("printf 'MULTI\\nSET tool1 c EX 100\\nTTL tool1\\nEXEC\\nDEL tool1\\n' | redis-cli -p " + port)
+                        .lines())
+                .containsExactly("OK", "QUEUED", "QUEUED", "OK", "100", "1");
         assertThat(run("redis-benchmark -q -t ping,set,get,incr -n 320 -c 4 -P 8 -p " + port))
                 .contains("INCR: ", "requests per second")
                 .doesNotContainIgnoringCase("warn")
