@@ -25,11 +25,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the lab against real servers: correct behaviour passes, and a falsified history fails. */
 @Tag("system")
@@ -131,6 +134,24 @@ final class LabIT {
         out.reset();
         assertThat(ringkv("lab", "check", history.toString())).isEqualTo(8);
         assertThat(out.toString(StandardCharsets.UTF_8)).contains("VIOLATION", "123456", "<--");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"watch", "lock"})
+    void watchesAndLocksAreRightAndCanBeJudgedAgain(String workload) {
+        Path run = directory.resolve(workload);
+        String flags = "lab run --time 5s --timeout 30s --workload " + workload + " --endpoints " + cluster.endpoints();
+
+        int code = ringkv(Stream.concat(Stream.of(flags.split(" ", -1)), Stream.of("--out", run.toString()))
+                .toArray(String[]::new));
+
+        assertThat(code).as("%s%s", out, err).isZero();
+        assertThat(ringkv("lab", "report", run.toString())).isZero();
+        for (String file : List.of("history.edn", "history.jsonl")) {
+            assertThat(ringkv("lab", "check", run.resolve(file).toString()))
+                    .as("%s%s", out, err)
+                    .isZero();
+        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.ReplicaEngines;
@@ -12,7 +13,7 @@ import java.util.function.Supplier;
  * Hooks for wrapping the components of a server that determine what clients see. A program that embeds a server can use
  * them to observe a component, or to break it and prove that a test notices.
  *
- * <p>Use one instance per server. Each method is called once, during startup.
+ * <p>Use one instance per server. Each method except {@link #calls} is called once, during startup.
  */
 public interface ServerParts {
     /** The standard components, unwrapped. */
@@ -26,6 +27,11 @@ public interface ServerParts {
     /** Wraps the barrier that linearizable client reads wait for. */
     default ReadBarrier barrier(ReadBarrier barrier) {
         return barrier;
+    }
+
+    /** Wraps the calls with which a shard's leader finishes transactions and reads leases. Called for each use. */
+    default ShardCalls calls(ShardCalls calls) {
+        return calls;
     }
 
     /** Wraps the replica host that serves client requests. */

@@ -308,7 +308,7 @@ public final class ServerProcess implements AutoCloseable {
                 new ShardLogEntries(id(), wallClock),
                 disk,
                 this::shardMap,
-                () -> ShardCalls.of(gateway.client())));
+                () -> parts.calls(ShardCalls.of(gateway.client()))));
     }
 
     private MaintenanceService startCompaction() {

@@ -1,8 +1,10 @@
 package io.ringkv.lab.sabotage;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
@@ -12,6 +14,7 @@ import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.Position;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -80,6 +83,27 @@ interface EntryRule {
         }
     }
 
+    /** Adds an operation with another body. */
+    static void rewrite(OperationCursor operation, MessageLite.Builder body, EntryEncoder to) {
+        byte[] bytes = body.build().toByteArray();
+        if (operation.type().inSession()) {
+            replace(operation, operation.type(), bytes, to);
+        } else {
+            to.add(operation.type(), bytes, 0, bytes.length);
+        }
+    }
+
+    /** A rule that gives the operations of one type another body. */
+    static EntryRule changing(LogOperationType type, Function<OperationCursor, MessageLite.Builder> body) {
+        return (place, to) -> {
+            if (place.operation().type() == type) {
+                rewrite(place.operation(), body.apply(place.operation()), to);
+            } else {
+                copy(place.operation(), to);
+            }
+        };
+    }
+
     /** Adds, in the place of a write, one that is refused and changes nothing. */
     static void refuse(OperationCursor operation, EntryEncoder to) {
         replace(operation, LogOperationType.BATCH, new byte[0], to);
@@ -93,6 +117,11 @@ interface EntryRule {
     /** A server whose replicas apply their log by a rule; each replica gets one of its own. */
     static ServerParts server(Supplier<EntryRule> rules) {
         return ForwardingEngines.server(engine -> new Applying(engine, rules.get()));
+    }
+
+    /** Like {@link #server}, for rules that look at the replica's state before the entry. */
+    static ServerParts readingServer(Function<ShardReader, EntryRule> rules) {
+        return ForwardingEngines.server(engine -> new Applying(engine, rules.apply(engine.reader())));
     }
 
     /** An engine that is given other entries than stand in the log. */

@@ -2,9 +2,11 @@ package io.ringkv.lab.sabotage;
 
 import static io.ringkv.lab.workload.WorkloadKind.BATCH;
 import static io.ringkv.lab.workload.WorkloadKind.COUNTER;
+import static io.ringkv.lab.workload.WorkloadKind.LOCK;
 import static io.ringkv.lab.workload.WorkloadKind.REGISTER;
 import static io.ringkv.lab.workload.WorkloadKind.SCAN;
 import static io.ringkv.lab.workload.WorkloadKind.SET;
+import static io.ringkv.lab.workload.WorkloadKind.WATCH;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.lab.nemesis.Target;
@@ -174,6 +176,58 @@ public enum Sabotage {
         @Override
         public RingKvClient client(RingKvClient client) {
             return WrongRetries.asRefused(client);
+        }
+    },
+    /** Cursors are ignored. */
+    RESUME_FROM_NOW("a watch that restarts from a cursor begins at the present instead", runs(WATCH, "none", 20)) {
+        @Override
+        public RingKvClient client(RingKvClient client) {
+            return WrongWatches.resumingFromNow(client);
+        }
+    },
+    /** A cursor covers events that were not delivered. */
+    CURSOR_AHEAD("a watch's cursor advances before its events are delivered", runs(WATCH, "none", 20)) {
+        @Override
+        public RingKvClient client(RingKvClient client) {
+            return WrongWatches.withCursorAhead(client);
+        }
+    },
+    /** Watchers miss expiries. */
+    SILENT_EXPIRY("a key expires without an event", runs(WATCH, "none", 20)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongWatches::withoutExpiryEvents);
+        }
+    },
+    /** Applying trusts the leader about deadlines. */
+    UNCHECKED_EXPIRY("a key that was due is deleted although it has been overwritten since", runs(WATCH, "none", 20)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.server(WrongExpiry::withoutDeadlineCheck);
+        }
+    },
+    /** An unreachable lease counts as ended. */
+    SILENCE_AS_END(
+            "a leader deletes the keys of a lease whose shard does not answer",
+            runs(LOCK, "pause", 40).withTargets(Target.LEADER)) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongExpiry.withSilenceAsEnd();
+        }
+    },
+    /** Fencing tokens are not compared. */
+    GUARD_IGNORED("a guarded write is applied whatever its fencing token is", runs(LOCK, "none", 10)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.server(WrongLocks::withoutGuards);
+        }
+    },
+    /** Fencing tokens start again with each holder. */
+    TOKEN_FROM_VERSION(
+            "a fencing token is the version of the lock's key instead of its revision", runs(LOCK, "none", 10)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingEngines.server(WrongLocks::withVersionAsToken);
         }
     },
     /** Late instructions change voters. */

@@ -54,6 +54,20 @@ public enum WorkloadKind {
             return new ScanWorkload(space);
         }
     },
+    /** Watches. */
+    WATCH("watchers that list, watch and restart, while keys change and expire: detects missing and repeated events") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new WatchWorkload(space, keys, callers);
+        }
+    },
+    /** Locks and leases. */
+    LOCK("lock holders that write on after their lease has ended: detects wrong fencing and early expiry") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new LockWorkload(space, keys, callers);
+        }
+    },
     /** All of them. */
     MIXED("all workloads except commands at the same time") {
         @Override

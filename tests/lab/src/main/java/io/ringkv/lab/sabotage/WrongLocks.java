@@ -1,0 +1,87 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.TxnCheck;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.TxnWrite;
+import io.ringkv.server.engine.EngineFailedException;
+import io.ringkv.server.engine.ShardEngine;
+import io.ringkv.server.log.EntryFormatException;
+import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.log.LogOperationType;
+import io.ringkv.server.log.OperationCursor;
+import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.shard.EntryOutcome;
+import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.Position;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Sabotages that break fencing. */
+final class WrongLocks {
+    private WrongLocks() {}
+
+    /** A transaction locks the key that guards it, but does not compare the token. */
+    static EntryRule withoutGuards() {
+        return (place, to) -> {
+            OperationCursor operation = place.operation();
+            if (operation.type() == LogOperationType.TXN) {
+                TxnOp txn = Protobuf.body(TxnOp.parser(), operation);
+                EntryRule.rewrite(
+                        operation, txn.toBuilder().clearChecks().addAllChecks(unguarded(txn.getChecksList())), to);
+            } else if (operation.type() == LogOperationType.PREPARE) {
+                PrepareOp prepare = Protobuf.body(PrepareOp.parser(), operation);
+                EntryRule.rewrite(
+                        operation,
+                        prepare.toBuilder().clearChecks().addAllChecks(unguarded(prepare.getChecksList())),
+                        to);
+            } else {
+                EntryRule.copy(operation, to);
+            }
+        };
+    }
+
+    private static List<TxnCheck> unguarded(List<TxnCheck> checks) {
+        return checks.stream()
+                .map(check -> check.toBuilder().clearCreateRevision().build())
+                .toList();
+    }
+
+    /** The reply to a write with a lease has the key's version in place of the revision, which is the token. */
+    static ShardEngine withVersionAsToken(ShardEngine real) {
+        return new ForwardingEngine(real) {
+            @Override
+            public @Nullable EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException {
+                EntryOutcome outcome = super.apply(position, entry);
+                try {
+                    return outcome == null
+                            ? null
+                            : withVersions(outcome, LogEntry.parse(entry).operations());
+                } catch (EntryFormatException e) {
+                    throw new EngineFailedException("the entry cannot be read", e);
+                }
+            }
+        };
+    }
+
+    private static EntryOutcome withVersions(EntryOutcome entry, OperationCursor operation)
+            throws EntryFormatException {
+        List<OperationOutcome> outcomes = new ArrayList<>();
+        for (OperationOutcome real : entry.operations()) {
+            boolean givesToken = operation.next()
+                    && real.code() == ErrorCode.OK
+                    && operation.type() == LogOperationType.TXN
+                    && Protobuf.body(TxnOp.parser(), operation).getWritesList().stream()
+                            .anyMatch(TxnWrite::hasLease);
+            long version = real.number();
+            outcomes.add(
+                    givesToken
+                            ? new OperationOutcome(
+                                    ErrorCode.OK, version, version, 0, null, real.session(), real.duplicate())
+                            : real);
+        }
+        return new EntryOutcome(entry.position(), entry.revision(), outcomes);
+    }
+}

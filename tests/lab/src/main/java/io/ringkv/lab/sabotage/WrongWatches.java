@@ -1,0 +1,73 @@
+package io.ringkv.lab.sabotage;
+
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Watch;
+import io.ringkv.client.WatchRequest;
+import io.ringkv.rpc.ChangeType;
+import io.ringkv.rpc.ChangesResult;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardView;
+import io.ringkv.server.query.QueryResult;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** Sabotages that lose events. */
+final class WrongWatches {
+    private WrongWatches() {}
+
+    /** A watch with a cursor begins now. */
+    static RingKvClient resumingFromNow(RingKvClient client) {
+        return new ForwardingClient(client) {
+            @Override
+            public CompletableFuture<Watch> watch(WatchRequest request) {
+                boolean lists = request.listing() && request.cursor().isEmpty();
+                return client.watch(new WatchRequest(
+                        request.key(), request.isPrefix(), lists, Optional.empty(), request.timeout()));
+            }
+        };
+    }
+
+    /** A watch resumes one batch after its cursor, as if that had been saved before the batch was delivered. */
+    static RingKvClient withCursorAhead(RingKvClient client) {
+        return new ForwardingClient(client) {
+            @Override
+            public CompletableFuture<Watch> watch(WatchRequest request) {
+                return request.cursor().isEmpty()
+                        ? client.watch(request)
+                        : client.watch(request)
+                                .thenCompose(watch -> watch.next().thenApply(undelivered -> watch));
+            }
+        };
+    }
+
+    /** Pages of changes lack the expiries. */
+    static ShardReader withoutExpiryEvents(ShardReader real) {
+        return new ForwardingReader(real) {
+            @Override
+            @SuppressWarnings("unchecked") // a QueryResult replaces a QueryResult
+            public <T> T query(Function<ShardView, T> query) {
+                T result = super.query(query);
+                return result instanceof QueryResult page ? (T) withoutExpiries(page) : result;
+            }
+
+            /** Leaves all queries to {@link #query}. */
+            @Override
+            public <T> @Nullable T queryHeap(Function<ShardView, T> query) {
+                return null;
+            }
+        };
+    }
+
+    private static QueryResult withoutExpiries(QueryResult page) {
+        if (!(page.body() instanceof ChangesResult changes)) {
+            return page;
+        }
+        ChangesResult.Builder rest = changes.toBuilder().clearChanges();
+        changes.getChangesList().stream()
+                .filter(change -> change.getType() != ChangeType.CHANGE_TYPE_EXPIRE)
+                .forEach(rest::addChanges);
+        return new QueryResult(page.code(), page.revision(), rest.build(), page.sentence());
+    }
+}
