@@ -44,6 +44,29 @@ build_bench() {
     "-Djava.io.tmpdir=$out/data" -Dsofa.middleware.log.disable=true -cp "$project/target/classes:$libraries")
 }
 
+# Sets baseline_home to the distribution that --baseline names, and baseline_java to a Java command line with its client.
+build_baseline() {
+  local commit tree
+  if [ -x "$baseline/bin/cluster" ]; then
+    baseline_home=$(realpath "$baseline")
+  else
+    commit=$(git -C "$root" rev-parse --verify --quiet "$baseline^{commit}") \
+      || fail "--baseline '$baseline' is neither a commit nor the directory of a distribution" 2
+    baseline=$commit tree=$root/target/bench-baseline/$commit
+    if [ ! -d "$tree/target/ringkv/current" ]; then
+      say "building $commit in $tree ..."
+      mkdir -p "$tree"
+      git -C "$root" archive "$commit" | tar -x -C "$tree"
+      # The commit's own launcher knows how to build it.
+      env -u RINGKV_HOME "$tree/scripts/ringkv" version >&2 || fail "$commit could not be built"
+    fi
+    baseline_home=$(realpath "$tree/target/ringkv/current")
+  fi
+  # Only the closed loop comes from the distribution under test.
+  baseline_java=("${ringkv_java[@]:0:${#ringkv_java[@]}-1}"
+    "$project/target/classes:$(jar_with io/ringkv/cli/bench/Target.class):$baseline_home/lib/*")
+}
+
 peer_libraries() { tr : '\n' <"$project/target/classpath"; echo; }
 
 # Sets ETCD. Installs nothing outside of target/, and needs no root.

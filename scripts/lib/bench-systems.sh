@@ -6,10 +6,18 @@
 # The processes of each system, each after a blank.
 declare -A pids
 
+cluster_of() { # system, arguments of scripts/cluster
+  if [ "$1" = ringkv-baseline ]; then
+    RINGKV_HOME=$baseline_home "$baseline_home/bin/cluster" "${@:2}"
+  else
+    "$here/cluster" "${@:2}"
+  fi
+}
+
 start_ringkv() {
   local directory=$out/data/$1 shards=() file pid
   case "$1" in ringkv-1 | ringkv-24) shards=(--shards "${1#*-}") ;; esac
-  endpoints=$("$here/cluster" up --servers 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
+  endpoints=$(cluster_of "$1" up --servers 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
     || { tail -n 20 "$out/logs/$1-up.log" >&2; fail "$1 did not start"; }
   for file in "$directory"/*/pid; do
     read -r pid _ <"$file"
@@ -85,7 +93,7 @@ stop_all() {
     [ -f "$file" ] || continue
     directory=${file%/*}
     tail -n +1 "$directory"/*/log >"$out/logs/${directory##*/}-servers.log" || true
-    "$here/cluster" destroy --yes --dir "$directory" || kept=yes
+    cluster_of "${directory##*/}" destroy --yes --dir "$directory" || kept=yes
   done
   [ "$kept" = yes ] || rm -rf "$out/data"
 }

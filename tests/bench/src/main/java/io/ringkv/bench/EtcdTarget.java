@@ -1,14 +1,23 @@
 package io.ringkv.bench;
 
 import com.google.protobuf.ByteString;
+import io.etcd.jetcd.api.Compare;
 import io.etcd.jetcd.api.KVGrpc;
+import io.etcd.jetcd.api.KeyValue;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.PutResponse;
 import io.etcd.jetcd.api.RangeRequest;
 import io.etcd.jetcd.api.RangeResponse;
+import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.StatusRequest;
 import io.etcd.jetcd.api.StatusResponse;
+import io.etcd.jetcd.api.TxnRequest;
+import io.etcd.jetcd.api.TxnResponse;
+import io.etcd.jetcd.api.WatchCreateRequest;
+import io.etcd.jetcd.api.WatchGrpc;
+import io.etcd.jetcd.api.WatchRequest;
+import io.etcd.jetcd.api.WatchResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -17,18 +26,23 @@ import io.ringkv.client.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * etcd, through jetcd's generated gRPC stubs on one connection to the leader. Replies are handled on the event loop,
  * which saves the thread switch and the retry layer of jetcd's high-level client. Reads are linearizable by default.
  */
-final class EtcdTarget implements Target {
+final class EtcdTarget implements FeatureTarget {
     private final KVGrpc.KVStub kv;
+    private final WatchGrpc.WatchStub watches;
 
     private EtcdTarget(ManagedChannel leader) {
         kv = KVGrpc.newStub(leader);
+        watches = WatchGrpc.newStub(leader);
     }
 
     static Target connect(List<InetSocketAddress> servers) throws IOException {
@@ -68,6 +82,74 @@ final class EtcdTarget implements Target {
         Reply<RangeResponse> reply = new Reply<>();
         stub().range(RangeRequest.newBuilder().setKey(of(key)).build(), reply);
         return reply.thenAccept(response -> Target.checkFound(key, response.getKvsCount() == 1));
+    }
+
+    /** Two round trips: one reads both accounts, one writes them if they are unchanged and otherwise reads them again. */
+    @Override
+    public CompletableFuture<?> transfer(Bytes from, Bytes to) {
+        List<RequestOp> reads = Stream.of(from, to)
+                .map(key -> RequestOp.newBuilder()
+                        .setRequestRange(RangeRequest.newBuilder().setKey(of(key)))
+                        .build())
+                .toList();
+        return txn(TxnRequest.newBuilder().addAllSuccess(reads)).thenCompose(read -> commit(read, reads));
+    }
+
+    private CompletableFuture<TxnResponse> commit(TxnResponse read, List<RequestOp> reads) {
+        TxnRequest.Builder request = TxnRequest.newBuilder().addAllFailure(reads);
+        for (int i = 0; i < 2; i++) {
+            KeyValue account = read.getResponses(i).getResponseRange().getKvs(0);
+            long balance = Long.parseLong(account.getValue().toStringUtf8()) + (i == 0 ? -1 : 1);
+            request.addCompare(Compare.newBuilder()
+                    .setKey(account.getKey())
+                    .setTarget(Compare.CompareTarget.MOD)
+                    .setResult(Compare.CompareResult.EQUAL)
+                    .setModRevision(account.getModRevision()));
+            request.addSuccess(RequestOp.newBuilder()
+                    .setRequestPut(PutRequest.newBuilder()
+                            .setKey(account.getKey())
+                            .setValue(ByteString.copyFromUtf8(Long.toString(balance)))));
+        }
+        return txn(request)
+                .thenCompose(reply ->
+                        reply.getSucceeded() ? CompletableFuture.completedFuture(reply) : commit(reply, reads));
+    }
+
+    private CompletableFuture<TxnResponse> txn(TxnRequest.Builder request) {
+        Reply<TxnResponse> reply = new Reply<>();
+        stub().txn(request.build(), reply);
+        return reply;
+    }
+
+    /** All watchers share one stream, as in etcd's own client. */
+    @Override
+    public Runnable watch(Bytes key, int watchers, Runnable onEvent) throws InterruptedException {
+        CountDownLatch created = new CountDownLatch(watchers);
+        StreamObserver<WatchRequest> stream = watches.watch(new StreamObserver<>() {
+            @Override
+            public void onNext(WatchResponse response) {
+                if (response.getCreated()) {
+                    created.countDown();
+                }
+                response.getEventsList().forEach(event -> onEvent.run());
+            }
+
+            /** Either the watchers were stopped, or the measurement will miss their events. */
+            @Override
+            public void onError(Throwable error) {}
+
+            @Override
+            public void onCompleted() {}
+        });
+        for (int i = 0; i < watchers; i++) {
+            stream.onNext(WatchRequest.newBuilder()
+                    .setCreateRequest(WatchCreateRequest.newBuilder().setKey(of(key)))
+                    .build());
+        }
+        if (!created.await(PeerCalls.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
+            throw new IllegalStateException("etcd did not create " + created.getCount() + " of the watchers");
+        }
+        return () -> stream.onError(new CancellationException("the measurement is over"));
     }
 
     private KVGrpc.KVStub stub() {

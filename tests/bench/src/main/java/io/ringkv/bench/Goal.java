@@ -12,6 +12,7 @@ record Goal(String system, String baseline, Column column, Kind kind, double bou
     enum Kind {
         THROUGHPUT_ABOVE,
         THROUGHPUT_AT_LEAST,
+        P50_AT_MOST,
         P99_AT_MOST
     }
 
@@ -36,14 +37,18 @@ record Goal(String system, String baseline, Column column, Kind kind, double bou
     }
 
     double figure(Sample sample) {
-        return kind == Kind.P99_AT_MOST ? sample.p99Millis() : sample.operationsPerSecond();
+        return switch (kind) {
+            case THROUGHPUT_ABOVE, THROUGHPUT_AT_LEAST -> sample.operationsPerSecond();
+            case P50_AT_MOST -> sample.p50Millis();
+            case P99_AT_MOST -> sample.p99Millis();
+        };
     }
 
     boolean isMetBy(double ratio) {
         return switch (kind) {
             case THROUGHPUT_ABOVE -> ratio > bound;
             case THROUGHPUT_AT_LEAST -> ratio >= bound;
-            case P99_AT_MOST -> ratio <= bound;
+            case P50_AT_MOST, P99_AT_MOST -> ratio <= bound;
         };
     }
 
@@ -60,6 +65,7 @@ record Goal(String system, String baseline, Column column, Kind kind, double bou
         return switch (kind) {
             case THROUGHPUT_ABOVE -> "ops/s > " + bound;
             case THROUGHPUT_AT_LEAST -> "ops/s >= " + bound;
+            case P50_AT_MOST -> "p50 <= " + bound;
             case P99_AT_MOST -> "p99 <= " + bound;
         };
     }

@@ -10,15 +10,9 @@ import io.ringkv.cli.bench.Target;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.PrintStream;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -39,9 +33,6 @@ public final class LoadGenerator {
     private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
     private static final Duration STARTUP_END = Duration.ofSeconds(30);
     private static final int LOAD_ATTEMPTS = 4;
-    private static final double QUIET_CORES = 0.25;
-    private static final int QUIET_PROBE_MILLIS = 500;
-    private static final int QUIET_PROBES = 6;
 
     private final String system;
     private final BenchData data;
@@ -63,13 +54,7 @@ public final class LoadGenerator {
 
     /** Arguments: system, endpoints, number of keys, caller style, CSV file, seconds of warm-up, seconds per window. */
     public static void main(String[] args) throws Exception {
-        // The clients' threads would keep the process alive, and the script waiting.
-        Thread.currentThread().setUncaughtExceptionHandler((thread, error) -> {
-            error.printStackTrace(System.err);
-            System.exit(1);
-        });
-        PrintStream replies = System.out;
-        System.setOut(System.err);
+        Requests requests = new Requests();
         LoadGenerator generator = new LoadGenerator(
                 args[0],
                 args[1],
@@ -77,27 +62,18 @@ public final class LoadGenerator {
                 CallerStyle.valueOf(args[3].toUpperCase(Locale.ROOT)),
                 Path.of(args[4]));
         generator.warmUp(seconds(args[5]));
-        replies.println("done");
-        BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-            List<String> words = List.of(line.strip().split(" +", -1));
-            ProcessCpu others =
-                    new ProcessCpu(words.stream().skip(1).map(Long::valueOf).toList());
-            generator.round(words.get(0), seconds(args[6]), others);
-            replies.println("done");
-        }
-        System.exit(0);
+        requests.serve(1, (words, others) -> generator.round(words.get(0), seconds(args[6]), others));
     }
 
     static BenchData data(int keys) {
         return new BenchData(keys, 16, 128);
     }
 
-    private static Duration seconds(String text) {
+    static Duration seconds(String text) {
         return Duration.ofMillis(Math.round(Double.parseDouble(text) * 1000));
     }
 
-    private static Target connect(String system, String endpoints, int keys, boolean concurrent) throws Exception {
+    static Target connect(String system, String endpoints, int keys, boolean concurrent) throws Exception {
         List<InetSocketAddress> addresses = Stream.of(endpoints.split(",", -1))
                 .map(endpoint -> endpoint.split(":", -1))
                 .map(parts -> new InetSocketAddress(parts[0], Integer.parseInt(parts[1])))
@@ -113,7 +89,7 @@ public final class LoadGenerator {
     }
 
     /** Repeats a step that fails while the servers are starting. */
-    private static <T> T untilStarted(Callable<T> step) throws Exception {
+    static <T> T untilStarted(Callable<T> step) throws Exception {
         long startedNanos = System.nanoTime();
         while (true) {
             try {
@@ -180,14 +156,6 @@ public final class LoadGenerator {
     }
 
     private void round(String round, Duration window, ProcessCpu others) throws IOException, InterruptedException {
-        // The system before this one may still be compiling, compacting or writing a snapshot.
-        for (int probe = 0; probe < QUIET_PROBES; probe++) {
-            double before = others.seconds().orElse(0);
-            TimeUnit.MILLISECONDS.sleep(QUIET_PROBE_MILLIS);
-            if (others.seconds().orElse(0) - before < QUIET_CORES * QUIET_PROBE_MILLIS / 1000) {
-                break;
-            }
-        }
         for (Column column : Column.ALL) {
             measure(round, column, window.dividedBy(8), window, others);
         }
@@ -201,17 +169,7 @@ public final class LoadGenerator {
         try (load) {
             result = load.measure(lead, window);
         }
-        Sample sample = new Sample(
-                system,
-                round,
-                column,
-                result.seconds(),
-                result.operationsPerSecond(),
-                result.percentileMillis(50),
-                result.percentileMillis(99),
-                result.failures() + load.lateFailures() + loadFailures.sumThenReset(),
-                result.serverCpuSeconds().orElse(0) / result.seconds());
-        String header = Files.exists(csv) ? "" : Sample.HEADER;
-        Files.writeString(csv, header + sample.line(), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+        Sample.of(system, round, column, result, load.lateFailures() + loadFailures.sumThenReset())
+                .appendTo(csv);
     }
 }

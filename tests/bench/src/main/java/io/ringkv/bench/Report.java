@@ -21,6 +21,8 @@ public final class Report {
             "ringkv-1", "RingKV, 1 shard",
             "ringkv-24", "RingKV, 24 shards",
             "ringkv-large", "RingKV, 100x keys",
+            "ringkv-history", "RingKV, history on",
+            "ringkv-baseline", "RingKV, baseline",
             "rheakv-6", "RheaKV, 6 regions",
             "rheakv-1", "RheaKV, 1 region",
             "zookeeper", "ZooKeeper");
@@ -167,7 +169,7 @@ public final class Report {
         return samples.stream().filter(sample -> sample.system().equals(system) && sample.warm() == warm);
     }
 
-    private static String name(String system) {
+    static String name(String system) {
         return NAMES.getOrDefault(system, system);
     }
 }

@@ -1,9 +1,12 @@
 package io.ringkv.bench;
 
+import io.ringkv.cli.bench.BenchResult;
 import io.ringkv.cli.bench.Csv;
-import io.ringkv.cli.bench.Workload;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * One measured window, and one line of the CSV file.
@@ -27,12 +30,25 @@ record Sample(
     static final String HEADER =
             "system,round,workload,callers,seconds,operationsPerSecond,p50Millis,p99Millis,failures,otherCores\n";
 
+    static Sample of(String system, String round, Column column, BenchResult result, long moreFailures) {
+        return new Sample(
+                system,
+                round,
+                column,
+                result.seconds(),
+                result.operationsPerSecond(),
+                result.percentileMillis(50),
+                result.percentileMillis(99),
+                result.failures() + moreFailures,
+                result.serverCpuSeconds().orElse(0) / result.seconds());
+    }
+
     static Sample parse(String line) {
         String[] fields = line.strip().split(",", -1);
         return new Sample(
                 fields[0],
                 fields[1],
-                new Column(Workload.valueOf(fields[2].toUpperCase(Locale.ROOT)), Integer.parseInt(fields[3])),
+                new Column(fields[2], Integer.parseInt(fields[3])),
                 Double.parseDouble(fields[4]),
                 Double.parseDouble(fields[5]),
                 Double.parseDouble(fields[6]),
@@ -45,7 +61,7 @@ record Sample(
         return Csv.line(List.of(
                 system,
                 round,
-                column.workload(),
+                column.operation(),
                 column.callers(),
                 seconds,
                 operationsPerSecond,
@@ -53,6 +69,11 @@ record Sample(
                 p99Millis,
                 failures,
                 otherCores));
+    }
+
+    void appendTo(Path csv) throws IOException {
+        String header = Files.exists(csv) ? "" : HEADER;
+        Files.writeString(csv, header + line(), StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
     boolean warm() {

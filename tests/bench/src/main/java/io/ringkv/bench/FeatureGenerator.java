@@ -1,0 +1,155 @@
+package io.ringkv.bench;
+
+import io.ringkv.cli.bench.BenchData;
+import io.ringkv.cli.bench.BenchResult;
+import io.ringkv.cli.bench.CallerStyle;
+import io.ringkv.cli.bench.ClosedLoop;
+import io.ringkv.cli.bench.DataLoad;
+import io.ringkv.cli.bench.ProcessCpu;
+import io.ringkv.cli.bench.Target;
+import io.ringkv.cli.bench.Workload;
+import io.ringkv.client.Bytes;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiFunction;
+import java.util.stream.IntStream;
+
+/**
+ * Drives one system for {@code scripts/bench features}, as {@link LoadGenerator} does for the comparison.
+ *
+ * <p>The process loads the keys and prints {@code done}. Then, for each line {@code ROUND SECONDS COLUMNS PID...} on
+ * standard input, it measures the columns, such as {@code put:1,transfer:64}, and prints {@code done} again.
+ */
+public final class FeatureGenerator {
+    private static final List<Bytes> ACCOUNTS =
+            IntStream.range(0, 1000).mapToObj(i -> Bytes.utf8("account/" + i)).toList();
+
+    private final String system;
+    private final BenchData data;
+    private final Path csv;
+    private final Target target;
+    private boolean hasAccounts;
+    private long seed;
+
+    private FeatureGenerator(String system, String endpoints, int keys, Path csv) throws Exception {
+        this.system = system;
+        this.data = LoadGenerator.data(keys);
+        this.csv = csv;
+        // The baseline runs on its own client library, which may have neither transactions nor watches.
+        target = LoadGenerator.untilStarted(() -> system.equals("ringkv-6") || system.equals("ringkv-history")
+                ? RingKvTarget.connect(endpoints, system.equals("ringkv-history"))
+                : LoadGenerator.connect(system, endpoints, keys, true));
+    }
+
+    /** Arguments: system, endpoints, number of keys, CSV file. */
+    public static void main(String[] args) throws Exception {
+        Requests requests = new Requests();
+        FeatureGenerator generator =
+                new FeatureGenerator(args[0], args[1], Integer.parseInt(args[2]), Path.of(args[3]));
+        var unused = LoadGenerator.untilStarted(() -> {
+            DataLoad.run(generator.target, generator.data);
+            return true;
+        });
+        requests.serve(3, (words, others) -> {
+            for (String column : words.get(2).split(",", -1)) {
+                String[] parts = column.split(":", 2);
+                generator.measure(
+                        words.get(0),
+                        new Column(parts[0], Integer.parseInt(parts[1])),
+                        LoadGenerator.seconds(words.get(1)),
+                        others);
+            }
+        });
+    }
+
+    private void measure(String round, Column column, Duration window, ProcessCpu others)
+            throws IOException, InterruptedException {
+        Duration lead = round.equals(Sample.WARM_UP) ? Duration.ZERO : window.dividedBy(8);
+        if (column.operation().equals("watch")) {
+            measureWatch(round, column.callers(), lead, window, others);
+            return;
+        }
+        Workload workload = column.operation().equals("get") ? Workload.GET : Workload.PUT;
+        ClosedLoop load = new ClosedLoop(
+                List.of(target(column.operation())),
+                data,
+                workload,
+                CallerStyle.ASYNC,
+                column.callers(),
+                ++seed,
+                others);
+        BenchResult result;
+        try (load) {
+            result = load.measure(lead, window);
+        }
+        Sample.of(system, round, column, result, load.lateFailures()).appendTo(csv);
+    }
+
+    private void measureWatch(String round, int watchers, Duration lead, Duration window, ProcessCpu others)
+            throws IOException, InterruptedException {
+        long startedNanos = System.nanoTime();
+        double cpuSeconds = others.seconds().orElse(0);
+        Bytes value = Bytes.wrap(new byte[data.valueBytes()]);
+        WatchLatency latency = WatchLatency.measure((FeatureTarget) target, watchers, value, lead, window);
+        double otherCores = (others.seconds().orElse(0) - cpuSeconds) * 1e9 / (System.nanoTime() - startedNanos);
+        for (String operation : List.of(FeatureReport.ACK_TO_EVENT, FeatureReport.PUT_TO_EVENT)) {
+            long[] nanos =
+                    operation.equals(FeatureReport.ACK_TO_EVENT) ? latency.fromAckNanos() : latency.fromPutNanos();
+            new Sample(
+                            system,
+                            round,
+                            new Column(operation, watchers),
+                            latency.seconds(),
+                            nanos.length / latency.seconds(),
+                            WatchLatency.percentileMillis(nanos, 50),
+                            WatchLatency.percentileMillis(nanos, 99),
+                            0,
+                            otherCores)
+                    .appendTo(csv);
+        }
+    }
+
+    private Target target(String operation) {
+        return switch (operation) {
+            case "put", "get" -> target;
+            case "txn-1-shard" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, true));
+            case "txn-2-shards" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, false));
+            case "transfer" -> transfers((FeatureTarget) target);
+            default -> throw new IllegalArgumentException("unknown operation " + operation);
+        };
+    }
+
+    private Target transfers(FeatureTarget bank) {
+        if (!hasAccounts) {
+            ACCOUNTS.stream()
+                    .map(account -> bank.put(account, Bytes.utf8("1000000")))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+            hasAccounts = true;
+        }
+        return insteadOfPut((key, value) -> {
+            int from = ThreadLocalRandom.current().nextInt(ACCOUNTS.size());
+            int to = (from + ThreadLocalRandom.current().nextInt(1, ACCOUNTS.size())) % ACCOUNTS.size();
+            return bank.transfer(ACCOUNTS.get(from), ACCOUNTS.get(to));
+        });
+    }
+
+    /** Lets the closed loop, which knows only puts and gets, run another operation. */
+    private Target insteadOfPut(BiFunction<Bytes, Bytes, CompletableFuture<?>> operation) {
+        return new Target() {
+            @Override
+            public CompletableFuture<?> put(Bytes key, Bytes value) {
+                return operation.apply(key, value);
+            }
+
+            @Override
+            public CompletableFuture<?> get(Bytes key) {
+                return target.get(key);
+            }
+        };
+    }
+}
