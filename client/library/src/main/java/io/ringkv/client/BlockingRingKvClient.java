@@ -330,7 +330,12 @@ public final class BlockingRingKvClient implements AutoCloseable {
 
     /** Waits for the lock with this name. */
     public DistributedLock lock(String name) {
-        return lock(Bytes.ofText(name), LockOptions.defaults());
+        return lock(Bytes.ofText(name));
+    }
+
+    /** Waits for the lock with this name. */
+    public DistributedLock lock(Bytes name) {
+        return lock(name, LockOptions.defaults());
     }
 
     /** Acquires the lock with this name. An interrupt stops the wait. */

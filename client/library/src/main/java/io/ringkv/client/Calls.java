@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** The steps from which transactions, watches and leases are composed. Their futures complete on the event loop. */
 final class Calls implements ShardCalls {
@@ -91,27 +92,33 @@ final class Calls implements ShardCalls {
 
     /** Runs a step on the event loop once the shard map covers the ring. */
     <T> CompletableFuture<T> withMap(Duration timeout, Function<ShardMap, CompletableFuture<T>> step) {
+        return withMap(timeout, ShardMap::isComplete, step);
+    }
+
+    /** Runs a step on the event loop once there is a shard map that is good enough. */
+    <T> CompletableFuture<T> withMap(
+            Duration timeout, Predicate<ShardMap> wanted, Function<ShardMap, CompletableFuture<T>> step) {
         CompletableFuture<ShardMap> known = new ClientFuture<>();
         // Composed first, so that the step cannot run on the caller's thread.
         CompletableFuture<T> result = known.thenCompose(step);
         onLoop(known, () -> {
-            if (!offerMap(known)) {
+            if (!offerMap(known, wanted)) {
                 core.track(known, timeout, () -> known.completeExceptionally(core.noRoute()));
-                awaitMap(known);
+                awaitMap(known, wanted);
             }
         });
         return result;
     }
 
-    private boolean offerMap(CompletableFuture<ShardMap> known) {
+    private boolean offerMap(CompletableFuture<ShardMap> known, Predicate<ShardMap> wanted) {
         ShardMap map = core.router().map();
-        return map != null && map.isComplete() && known.complete(map);
+        return map != null && wanted.test(map) && known.complete(map);
     }
 
-    private void awaitMap(CompletableFuture<ShardMap> known) {
+    private void awaitMap(CompletableFuture<ShardMap> known, Predicate<ShardMap> wanted) {
         core.whenMapChanges(known, () -> {
-            if (!offerMap(known)) {
-                awaitMap(known);
+            if (!offerMap(known, wanted)) {
+                awaitMap(known, wanted);
             }
         });
     }

@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -254,10 +255,15 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     @Override
     public CompletableFuture<Void> joinSession(SessionToken token) {
-        return withMap(defaultTimeout(), map -> {
+        // A shard that the map lacks was split off later, and a replica of its parent that lags would miss its writes.
+        Predicate<ShardMap> isRecent = map -> !map.cluster().equals(token.cluster())
+                || map.shards().isEmpty()
+                || token.revisions().keySet().stream().allMatch(life -> map.shard(life.shard()) != null);
+        core.checkOpen();
+        return calls.withMap(defaultTimeout(), isRecent, map -> {
                     token.checkCluster(map.cluster());
                     core.router().joinRevisions(token.revisions());
-                    return map;
+                    return Calls.done(map);
                 })
                 .thenAccept(joined -> {});
     }

@@ -179,7 +179,7 @@ final class MultiGet {
         if (failure.code() == ErrorCode.FRAME_TOO_LARGE && part.size() > 1) {
             sendPart(shard, part.subList(0, part.size() / 2));
             sendPart(shard, part.subList(part.size() / 2, part.size()));
-        } else if (failure.family() == ErrorFamily.STALE) {
+        } else if (failure.family() == ErrorFamily.STALE || failure.code() == ErrorCode.BATCH_SPANS_SHARDS) {
             regroup(part, failure);
         } else {
             fail(failure);

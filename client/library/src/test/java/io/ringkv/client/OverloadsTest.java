@@ -28,10 +28,10 @@ final class OverloadsTest {
 
     private final List<Object> calls = new ArrayList<>();
 
-    /** Implements only the abstract methods, as a client written for the first release does. */
+    /** Implements the abstract methods, as a client written for the first release does, and locks. */
     private final RingKvClient client = (RingKvClient) Proxy.newProxyInstance(
             getClass().getClassLoader(), new Class<?>[] {RingKvClient.class}, (proxy, method, arguments) -> {
-                if (method.isDefault()) {
+                if (method.isDefault() && !method.getName().equals("lock")) {
                     return InvocationHandler.invokeDefault(proxy, method, arguments);
                 }
                 calls.add(List.of(method.getName(), List.of(arguments)));

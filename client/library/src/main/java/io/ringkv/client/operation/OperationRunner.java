@@ -166,6 +166,10 @@ public final class OperationRunner {
         ShardRoute route;
         if (operation.request.target() instanceof Target.Shard target) {
             route = router.route(target.shard());
+            if (operation.lastCode == ErrorCode.NOT_RESPONSIBLE) {
+                fail(operation, ErrorCode.NOT_RESPONSIBLE, "The keys have moved from shard " + target.shard());
+                return null;
+            }
             if (route == null && router.map() != null) {
                 fail(operation, ErrorCode.UNKNOWN_SHARD, "Shard " + target.shard() + " is no longer in the shard map");
                 return null;

@@ -78,6 +78,10 @@ final class ReplyReader {
         if (attempt.isOpening()) {
             session.openingAnswered();
         }
+        if (!session.shard().equals(attempt.record().id())) {
+            // The child of a split may have opened a session that the parent does not have.
+            return;
+        }
         boolean opened = attempt.kind() == Kind.OPEN && reply.getCode() == 0;
         session.learned(opened ? reply.getNumber() : reply.getSession(), attempt.generation());
     }

@@ -45,14 +45,20 @@ final class SequenceAllocator {
         this.resume = resume;
     }
 
-    /** Assigns a sequence number to a write that has none. Returns false if the write must wait. Reads need none. */
+    /** Assigns a sequence number to a write that needs one. Returns false if the write must wait. Reads need none. */
     boolean enter(PendingOperation operation, ShardRoute route) {
         if (!operation.request.isWrite()) {
             return true;
         }
         ShardSession<PendingOperation> session = sessionOf(route);
-        if (operation.session != null) {
+        ShardSession<PendingOperation> former = operation.session;
+        if (former != null && (former == session || operation.doubtful || operation.reserved)) {
             return true;
+        }
+        if (former != null) {
+            // A split has moved the key. Only a write in doubt needs its old number, which the child has inherited.
+            operation.session = null;
+            release(former, operation.sequence);
         }
         boolean areOthersFirst = !isAdmitting && !session.waiting().isEmpty();
         if (session.window().isFull() || areOthersFirst) {

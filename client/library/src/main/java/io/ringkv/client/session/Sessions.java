@@ -33,7 +33,7 @@ public final class Sessions<W> {
     public ShardSession<W> of(ShardId shard, int incarnation) {
         ShardSession<W> session = byShard.get(shard);
         if (session == null) {
-            session = new ShardSession<>(clientOn(shard), incarnation);
+            session = new ShardSession<>(shard, clientOn(shard), incarnation);
             byShard.put(shard, session);
         }
         session.seen(incarnation);

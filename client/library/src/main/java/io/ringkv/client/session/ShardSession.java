@@ -1,6 +1,7 @@
 package io.ringkv.client.session;
 
 import io.ringkv.common.id.ClientId;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -22,6 +23,7 @@ public final class ShardSession<W> {
     private final SequenceWindow window = new SequenceWindow();
     private final Set<W> waiting = new LinkedHashSet<>();
     private final Set<W> shedWrites = new HashSet<>();
+    private final ShardId shard;
     private ClientId client;
     private long answerNanos;
     private int incarnation;
@@ -30,9 +32,15 @@ public final class ShardSession<W> {
     private long openingsUnanswered;
     private boolean leftInDoubt;
 
-    ShardSession(ClientId client, int incarnation) {
+    ShardSession(ShardId shard, ClientId client, int incarnation) {
+        this.shard = shard;
         this.client = client;
         this.incarnation = incarnation;
+    }
+
+    /** The shard on which it was opened. */
+    public ShardId shard() {
+        return shard;
     }
 
     /** Id of the client by which the shard finds the session. */

@@ -250,7 +250,8 @@ public final class ShardMap {
 
     /**
      * Merges another map. The sets of shards, servers and managers come from the map with the higher ring epoch (this
-     * one if they are equal), and each shard's record from the map in which it is newer.
+     * one if they are equal), and each shard's record from the map in which it is newer. A shard that the newer map lacks is kept if it was
+     * split off later.
      *
      * @throws IllegalArgumentException if the other map belongs to another cluster
      */
@@ -266,6 +267,15 @@ public final class ShardMap {
             ShardRecord other = older.shard(record.id());
             boolean otherIsNewer = other != null && other.compareEpoch(record) > 0;
             records.add(otherIsNewer ? other : record);
+        }
+        for (ShardRecord other : older.shards) {
+            // The child of a split that was learned from a single record.
+            ShardRecord former = newer.shard(other.id()) == null
+                    ? newer.shardFor(other.range().endInclusive())
+                    : null;
+            if (former != null && former.rangeEpoch() < other.rangeEpoch()) {
+                records.add(other);
+            }
         }
         return records.equals(newer.shards) ? newer : newer.withShards(records);
     }

@@ -161,6 +161,24 @@ class ShardMapTest {
     }
 
     @Test
+    void keepsTheChildOfASplitWhenAMapFromBeforeTheSplitArrives() {
+        ShardRecord parent = shard(1, TokenRange.fullCircle(), 5);
+        ShardRecord child = new ShardRecord(
+                new ShardId(2),
+                parent.group(),
+                1,
+                new TokenRange(Token.MAX, new Token(7)),
+                parent.rangeEpoch() + 1,
+                2,
+                parent.replicas(),
+                null);
+        ShardMap next = new ShardMap(ShardMapHistory.CLUSTER, 9, 3, List.of(parent), List.of(), List.of());
+
+        assertThat(map(List.of(parent)).merge(child).merge(next).shardFor(new Token(7)))
+                .isEqualTo(child);
+    }
+
+    @Test
     void staysTheSameWhenNothingWasLearned() {
         ShardMap map = map(List.of(shard(1, TokenRange.fullCircle(), 5)));
 

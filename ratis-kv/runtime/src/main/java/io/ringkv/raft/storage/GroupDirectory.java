@@ -141,10 +141,18 @@ public final class GroupDirectory {
      * @throws IOException if the directory exists already, or on a failure of the disk
      */
     public void makeRecovered(RaftMember self, Path snapshot, LogPosition position) throws IOException {
+        makeFromSnapshot(List.of(self), snapshot, position);
+    }
+
+    /** Like {@link #makeRecovered} for a new group whose first voters all begin with the same snapshot. */
+    public void makeFromSnapshot(List<RaftMember> voters, Path snapshot, LogPosition position) throws IOException {
         make(made -> {
-            made.meta().raiseTerm(position.term() + 1, RaftIds.peer(self.id()));
+            made.meta()
+                    .raiseTerm(
+                            position.term() + 1,
+                            voters.size() == 1 ? RaftIds.peer(voters.get(0).id()) : RaftPeerId.valueOf(""));
             SnapshotDirectory.of(made.root).publish(snapshot, position);
-            DurableFiles.replace(made.root.resolve(FIRST_VOTERS), encode(List.of(self)));
+            DurableFiles.replace(made.root.resolve(FIRST_VOTERS), encode(voters));
         });
     }
 

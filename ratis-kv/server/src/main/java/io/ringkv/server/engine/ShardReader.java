@@ -66,6 +66,11 @@ public interface ShardReader {
         return null;
     }
 
+    /** Like {@link #query} for records that no entry changes meanwhile, so applying never waits for it. */
+    default <T> T queryUnchanging(Function<ShardView, T> query) {
+        return query(query);
+    }
+
     /** A reader of the same state that does not wait for transactions. */
     default ShardReader ignoringLocks() {
         return this;

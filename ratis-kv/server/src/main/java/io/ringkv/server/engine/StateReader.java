@@ -1,6 +1,8 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.common.id.ClientId;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
@@ -115,6 +117,9 @@ final class StateReader implements ShardReader {
                 seesLocks ? view.counts().summary().transactions().firstLock(start) : null;
         TransactionTable.Lock lock = first != null && Arrays.compareUnsigned(first.dataKey(), end) < 0 ? first : null;
         end = lock == null ? end : lock.dataKey();
+        ShardMeta meta = view.meta();
+        // Until the purge has ended, the parent of a split also has its child's keys.
+        TokenRange owned = meta != null && view.counts().summary().control().hasSplit() ? meta.range() : null;
         StoreCursor cursor = view.cursor(start);
         List<StoredRecord> records = new ArrayList<>();
         long bytes = 0;
@@ -127,12 +132,15 @@ final class StateReader implements ShardReader {
             }
             byte[] key = InternalKey.userKey(internalKey);
             boolean isFull = records.size() >= range.limit() || bytes >= range.byteLimit() || read >= MAX_BYTES_READ;
-            if (isFull && !records.isEmpty()) {
+            if (isFull && read > 0) {
                 next = key;
                 break;
             }
             byte[] stored = cursor.record();
-            read += stored.length;
+            read += internalKey.length + stored.length;
+            if (owned != null && !owned.contains(KeyHash.token(key))) {
+                continue;
+            }
             DataRecord record = DataRecord.parse(stored);
             byte[] value = range.keysOnly() ? NO_VALUE : record.value();
             records.add(new StoredRecord(key, value, record));
@@ -144,7 +152,6 @@ final class StateReader implements ShardReader {
             }
             next = InternalKey.userKey(lock.dataKey());
         }
-        ShardMeta meta = view.meta();
         return new ScanPage(records, next, meta == null ? 0 : meta.revision());
     }
 
@@ -182,6 +189,11 @@ final class StateReader implements ShardReader {
                 return null;
             }
         });
+    }
+
+    @Override
+    public <T> T queryUnchanging(Function<ShardView, T> query) {
+        return guarded(() -> visible.readOne(view -> query.apply(new View(view, false))));
     }
 
     @Override

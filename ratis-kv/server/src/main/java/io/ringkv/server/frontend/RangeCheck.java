@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
+import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.shard.ShardMeta;
 import org.jspecify.annotations.Nullable;
 
@@ -27,5 +28,17 @@ public final class RangeCheck {
             return Refusal.of(ErrorCode.BATCH_SPANS_SHARDS, where);
         }
         return records.withOwner(Refusal.of(ErrorCode.NOT_RESPONSIBLE, where), outside);
+    }
+
+    /** The same for a request without keys, whose sender must know the shard's range. */
+    public static @Nullable Refusal checkEpoch(RequestHeader request, ShardMeta meta, RedirectHints records) {
+        return Math.max(1, request.rangeEpoch) == meta.rangeEpoch()
+                ? null
+                : records.withRecord(
+                        Refusal.of(
+                                ErrorCode.STALE_EPOCH,
+                                "The request has range epoch " + request.rangeEpoch + ", and this replica of shard "
+                                        + meta.shard() + " has " + meta.rangeEpoch()),
+                        request);
     }
 }

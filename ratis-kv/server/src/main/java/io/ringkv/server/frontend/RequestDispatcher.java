@@ -21,6 +21,7 @@ import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.ReadExecutor;
 import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.replica.DivisionView;
+import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
@@ -136,6 +137,7 @@ final class RequestDispatcher {
                                             + " has been superseded: the shard was recovered with data loss"),
                             request);
         }
+        countLoad(replica, body);
         if (RequestChecks.isRead(type)) {
             exchange.readAllowed(body, rights);
             reads.start(exchange, replica, body);
@@ -170,7 +172,9 @@ final class RequestDispatcher {
             return early;
         }
         LogOperationType logType = RequestChecks.logType(type);
-        Refusal refusal = checkWrite(logType, body, meta);
+        Refusal refusal = logType == LogOperationType.RESOLVE
+                ? RangeCheck.checkEpoch(request, meta, context.records())
+                : checkWrite(logType, body, meta);
         if (refusal != null) {
             return refusal;
         }
@@ -232,6 +236,13 @@ final class RequestDispatcher {
         }
         String tooFull = body.grows() ? disk.growthRefusal() : null;
         return tooFull == null ? null : Refusal.of(ErrorCode.READ_ONLY, tooFull);
+    }
+
+    private static void countLoad(ShardReplica replica, OperationBody body) {
+        LoadSample load = replica.load();
+        if (load != null && body.keyCount() > 0 && load.count()) {
+            load.add(body.token(0), body.parsed() == null ? body.key(0) : new byte[0]);
+        }
     }
 
     private Refusal noReplica(RequestHeader request) {

@@ -69,7 +69,13 @@ public enum LogOperationType {
     /** Deletes keys and leases that have expired. */
     EXPIRE_KEYS(87, false),
     /** Deletes old history. */
-    TRIM(88, false);
+    TRIM(88, false),
+    /** Gives the lower half of the range to a child. */
+    SPLIT_BEGIN(71, false),
+    /** Drops the handover of a split. */
+    SPLIT_END(72, false),
+    /** Deletes records that were kept for the child. */
+    PURGE(89, false);
 
     private static final LogOperationType[] BY_NUMBER = new LogOperationType
             [Stream.of(values()).mapToInt(LogOperationType::number).max().orElseThrow() + 1];

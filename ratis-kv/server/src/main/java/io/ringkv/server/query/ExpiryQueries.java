@@ -11,16 +11,21 @@ import io.ringkv.server.proto.LeaseRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
+import io.ringkv.server.shard.split.SplitOperations;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Answers LEASES, and finds the keys that a leader should expire. */
 public final class ExpiryQueries {
     /** The number of keys in one EXPIRE_KEYS. */
     public static final int KEYS_MAX = 256;
+
+    /** Bounds the entries that are skipped because they belong to the child of a split. */
+    private static final int STEPS_MAX = 100_000;
 
     private static final byte[] NO_KEY = {};
     private static final byte[] AFTER_ALL_KEYS = {(byte) 0xff};
@@ -38,12 +43,12 @@ public final class ExpiryQueries {
     public static Deadlines deadlines(ShardView view, long now) {
         List<ByteString> due = new ArrayList<>();
         StoreCursor cursor = view.cursor(ExpiryIndex.byDeadline(0, NO_KEY));
-        while (cursor.next()) {
+        for (int step = 0; step < STEPS_MAX && cursor.next(); step++) {
             long deadline = ExpiryIndex.deadlineOf(cursor.key());
             if (deadline >= now || due.size() == KEYS_MAX) {
                 return new Deadlines(due, deadline);
             }
-            due.add(ExpiryIndex.targetOf(cursor.key()));
+            addIfOwned(due, view, cursor.key());
         }
         return new Deadlines(due, Long.MAX_VALUE);
     }
@@ -71,7 +76,7 @@ public final class ExpiryQueries {
             while (keys.size() < KEYS_MAX
                     && cursor.next()
                     && ExpiryIndex.leaseOf(cursor.key()).equals(leases.get(i))) {
-                keys.add(ExpiryIndex.targetOf(cursor.key()));
+                addIfOwned(keys, view, cursor.key());
             }
         }
         return keys;
@@ -110,6 +115,12 @@ public final class ExpiryQueries {
                     .setId(id)
                     .setTtlMillis(lease.getTtlMillis())
                     .setRemainingMillis(Math.max(0, lease.getDeadlineMillis() - now));
+        }
+    }
+
+    private static void addIfOwned(List<ByteString> keys, ShardView view, byte[] entry) {
+        if (view.meta().range().contains(Objects.requireNonNull(SplitOperations.tokenOf(entry)))) {
+            keys.add(ExpiryIndex.targetOf(entry));
         }
     }
 }

@@ -58,6 +58,7 @@ public final class HostedReplica implements ShardReplica {
     private final Executor control;
     private final ReplicaCondition condition = new ReplicaCondition();
     private final SupervisorState supervisorState = new SupervisorState();
+    private final LoadSample load = new LoadSample();
     private final AtomicBoolean steppingDown = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
@@ -95,6 +96,11 @@ public final class HostedReplica implements ShardReplica {
     @Override
     public GroupId group() {
         return group;
+    }
+
+    @Override
+    public LoadSample load() {
+        return load;
     }
 
     /** The replica's lifecycle phase on this host. */

@@ -17,6 +17,7 @@ import io.ringkv.rpc.DataLoss;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.replica.instruction.CreateAction;
+import io.ringkv.server.replica.instruction.CreateChildAction;
 import io.ringkv.server.replica.instruction.DeleteReplicaAction;
 import io.ringkv.server.replica.instruction.DiscardReplicaAction;
 import io.ringkv.server.replica.instruction.DiskSteps;
@@ -31,6 +32,7 @@ import io.ringkv.server.replica.instruction.PreCopySnapshot;
 import io.ringkv.server.replica.instruction.PrepareAction;
 import io.ringkv.server.replica.instruction.RecoverAction;
 import io.ringkv.server.replica.instruction.SetLevelAction;
+import io.ringkv.server.replica.instruction.SplitAction;
 import io.ringkv.server.replica.instruction.TransferAction;
 import io.ringkv.server.replica.instruction.VoterChangeAction;
 import io.ringkv.server.replica.ledger.Ledger;
@@ -155,6 +157,11 @@ public final class RatisReplicaHost implements ReplicaHost {
                 Instruction.ActionCase.CLEAN,
                 new DeleteReplicaAction(self, paths, ledger, replicas, opener, this::execute, steps));
         actions.put(Instruction.ActionCase.SET_LEVEL, new SetLevelAction(leaders, entries));
+        InstructionAction split = new SplitAction(leaders, entries, this::execute);
+        actions.put(Instruction.ActionCase.SPLIT, split);
+        actions.put(Instruction.ActionCase.END_SPLIT, split);
+        actions.put(
+                Instruction.ActionCase.CREATE_CHILD, new CreateChildAction(self, paths, replicas, newReplicas, steps));
         return actions;
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.LogPosition;
@@ -9,8 +10,10 @@ import io.ringkv.raft.snapshot.TransferProgress;
 import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.engine.ReplicaDigests;
+import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
 import java.util.Objects;
@@ -117,7 +120,28 @@ final class ReplicaReports {
                     .setReplicaEpoch(meta.replicaEpoch())
                     .setFenceOperation(meta.currentOperation())
                     .setLevel(meta.level())
-                    .setRevision(meta.revision());
+                    .setRevision(meta.revision())
+                    .setRange(ShardMapMessages.toMessage(meta.range()))
+                    .setSessionBytes(stats.sessionBytes());
+            if (replica.serving()) {
+                report.setLoad(replica.load().report(meta.range()));
+            }
+            addSplit(report, replica);
+        }
+    }
+
+    /** Read after the meta: a report that has a fence or a range epoch also has a split that was applied before. */
+    private static void addSplit(ReplicaReport.Builder report, HostedReplica replica) {
+        try {
+            ControlRecord control = replica.reader().summary().control();
+            if (control.hasSplit()) {
+                report.getSplitBuilder()
+                        .setRequest(control.getSplit().getRequest())
+                        .setOperation(control.getSplit().getOperation())
+                        .setPurging(control.getSplit().getPurging());
+            }
+        } catch (EngineClosedException e) {
+            report.clearRangeEpoch().clearReplicaEpoch().clearFenceOperation().clearRange();
         }
     }
 }

@@ -3,6 +3,7 @@ package io.ringkv.server.replica;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.rpc.RecoverReplica;
 import io.ringkv.rpc.TokenRange;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
@@ -19,7 +20,6 @@ import java.util.List;
 
 /** Encodes the entries that a server proposes itself rather than for a client. Thread-safe. */
 public final class ShardLogEntries {
-    private static final long SKIPPED_REVISIONS = 1_000_000_000;
 
     private final ServerId self;
     private final InstantSource wallClock;
@@ -71,13 +71,17 @@ public final class ShardLogEntries {
      * Starts a new incarnation of the shard. Its revisions start one billion above the last known one, because clients
      * may have seen higher revisions of the lost data, and those must never be reused.
      */
-    public byte[] restoreMark(ShardMeta meta, int incarnation, long replicaEpoch) {
+    public byte[] restoreMark(ShardMeta meta, int incarnation, long replicaEpoch, RecoverReplica published) {
+        RestoreMarkOp.Builder mark =
+                RestoreMarkOp.newBuilder().setRange(published.getRange()).setRangeEpoch(published.getRangeEpoch());
+        if (published.hasSplit()) {
+            mark.setSplit(published.getSplit());
+        }
         return finish(
                 LogOperationType.RESTORE_MARK,
-                RestoreMarkOp.newBuilder()
-                        .setIncarnation(incarnation)
+                mark.setIncarnation(incarnation)
                         .setReplicaEpoch(replicaEpoch)
-                        .setRevision(meta.revision() + SKIPPED_REVISIONS)
+                        .setRevision(meta.revision() + ShardMeta.SKIPPED_REVISIONS)
                         .build()
                         .toByteArray(),
                 header(meta, meta.shardTimeMillis()));

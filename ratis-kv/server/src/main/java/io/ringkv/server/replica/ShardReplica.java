@@ -80,4 +80,9 @@ public interface ShardReplica {
      * thread otherwise. When the replica closes or fails first, {@code closed} runs instead. Exactly one of the two runs.
      */
     void whenApplied(long index, Runnable action, Runnable closed);
+
+    /** Where its requests are counted; null if they are not. */
+    default @Nullable LoadSample load() {
+        return null;
+    }
 }

@@ -91,6 +91,11 @@ public final class EntryChanges {
         return state.control().getPaused() || state.transactions().isLocked(dataKey);
     }
 
+    /** Whether the records that the child of a split inherits must stay as they are. */
+    public boolean isHandingOver() {
+        return state.control().hasSplit() && !state.control().getSplit().getPurging();
+    }
+
     /** Whether the shard's range has the token of a user's key. */
     public boolean owns(byte[] dataKey) {
         return meta().range().contains(InternalKey.tokenOf(dataKey));

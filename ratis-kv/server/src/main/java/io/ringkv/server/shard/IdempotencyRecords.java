@@ -69,9 +69,20 @@ final class IdempotencyRecords {
             StoredResult stored =
                     new StoredResult(0, outcome.code(), outcome.revision(), outcome.number(), outcome.failedIndex());
             results.add(new Result(wrapped.key, fingerprint, meta.shardTimeMillis(), stored));
+            saveForChild(bucketKey, before);
             changes.change(bucketKey, before, encode(results));
         }
         return outcome;
+    }
+
+    /** Both halves of a split inherit all buckets, so the first change after it keeps a copy for the child. */
+    private void saveForChild(byte[] bucketKey, byte @Nullable [] before) {
+        if (changes.isHandingOver() && changes.record(InternalKey.savedBucket(bucketKey)) == null) {
+            changes.change(
+                    InternalKey.savedBucket(bucketKey),
+                    null,
+                    before == null ? new byte[1] : Arrays.copyOf(before, before.length + 1));
+        }
     }
 
     private static Wrapped unwrap(OperationCursor operation) {

@@ -23,7 +23,7 @@ public final class InternalKey {
     /** Kind of the commit records of transactions. */
     public static final byte COMMIT = 4;
 
-    /** Kind of sessions; they live beside the store, the kind only keeps their digests apart. */
+    /** Kind of the sessions in a split's handover. Live sessions are beside the store, and use this kind in the digest. */
     public static final byte SESSION = 5;
 
     /** Kind of the shard's control record. The meta lives beside the store, and uses this kind in the digest. */
@@ -33,6 +33,9 @@ public final class InternalKey {
     public static final byte INDEX = 7;
     /** Kind of the buckets of {@link IdempotencyRecords}. */
     public static final byte IDEMPOTENCY = 8;
+
+    /** The keyspace of {@link #IDEMPOTENCY} that has the buckets as they were at a split. */
+    public static final byte SAVED_BUCKETS = 1;
 
     /** Kind of leases. */
     public static final byte LEASE = 9;
@@ -90,5 +93,10 @@ public final class InternalKey {
     /** A part of a key that sorts like the unsigned number. */
     public static byte[] number(long value) {
         return new ByteWriter(Long.BYTES).writeLong(value).toByteArray();
+    }
+
+    /** The key under which an idempotency bucket is saved for the child of a split. */
+    public static byte[] savedBucket(byte[] bucketKey) {
+        return of(IDEMPOTENCY, SAVED_BUCKETS, userKey(bucketKey));
     }
 }

@@ -4,6 +4,7 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
@@ -20,9 +21,13 @@ import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.proto.ForgetOp;
+import io.ringkv.server.proto.PurgeOp;
+import io.ringkv.server.proto.RestoreMarkOp;
+import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
 import io.ringkv.server.shard.history.HoldOperations;
+import io.ringkv.server.shard.split.SplitOperations;
 import io.ringkv.server.shard.txn.TransactionOperations;
 import java.util.ArrayList;
 import java.util.List;
@@ -59,6 +64,7 @@ public final class ShardApplier {
     private final TransactionOperations transactions;
     private final ExpiryOperations expiry;
     private final HoldOperations holds;
+    private final SplitOperations splits;
 
     /**
      * @param state changed by every entry
@@ -72,6 +78,7 @@ public final class ShardApplier {
         this.transactions = new TransactionOperations(changes);
         this.expiry = new ExpiryOperations(changes);
         this.holds = new HoldOperations(changes);
+        this.splits = new SplitOperations(changes);
         this.control = new ControlOperations(state);
     }
 
@@ -129,8 +136,21 @@ public final class ShardApplier {
         return switch (operation.type()) {
             case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT, TXN, GRANT, REVOKE ->
                 write(operation, meta);
-            case PREPARE, COMMIT, ABORT, DECIDE, FORGET, RENEW, EXPIRE_KEYS, RETAIN, TRIM, HOLD, CUT, RELEASE ->
-                execute(operation, 0, meta);
+            case PREPARE,
+                    COMMIT,
+                    ABORT,
+                    DECIDE,
+                    FORGET,
+                    RENEW,
+                    EXPIRE_KEYS,
+                    RETAIN,
+                    TRIM,
+                    HOLD,
+                    CUT,
+                    RELEASE,
+                    SPLIT_BEGIN,
+                    SPLIT_END,
+                    PURGE -> execute(operation, 0, meta);
             case OPEN -> open(operation, meta);
             case CLOSE -> close(operation);
             case RESOLVE -> resolve(operation, meta);
@@ -148,6 +168,7 @@ public final class ShardApplier {
             changes.skipTo(changes.meta().revision());
             expiry.endAll();
             holds.end();
+            splits.recover(Protobuf.body(RestoreMarkOp.parser(), operation));
         }
         return outcome;
     }
@@ -200,6 +221,9 @@ public final class ShardApplier {
                 case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation));
                 case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));
                 case TRIM -> changes.history().trim(Protobuf.body(TrimOp.parser(), operation));
+                case SPLIT_BEGIN -> splits.begin(Protobuf.body(SplitBeginOp.parser(), operation));
+                case SPLIT_END -> splits.end(Protobuf.body(EndSplit.parser(), operation));
+                case PURGE -> splits.purge(Protobuf.body(PurgeOp.parser(), operation));
                 case HOLD -> holds.hold(Protobuf.body(HoldOp.parser(), operation));
                 case CUT -> holds.cut(Protobuf.body(HoldOp.parser(), operation));
                 case RELEASE -> holds.release(Protobuf.body(HoldOp.parser(), operation));

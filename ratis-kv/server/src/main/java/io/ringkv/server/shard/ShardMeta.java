@@ -34,6 +34,26 @@ public record ShardMeta(
         boolean frozen,
         long lowestRetainedRevision) {
 
+    /** A recovery with data loss skips this many revisions, because clients may have seen those of the lost writes. */
+    public static final long SKIPPED_REVISIONS = 1_000_000_000;
+
+    /** The same with another range. */
+    public ShardMeta withRange(TokenRange newRange, long newRangeEpoch) {
+        return new ShardMeta(
+                shard,
+                lineage,
+                incarnation,
+                newRange,
+                newRangeEpoch,
+                replicaEpoch,
+                currentOperation,
+                revision,
+                shardTimeMillis,
+                level,
+                frozen,
+                lowestRetainedRevision);
+    }
+
     /** The same with another revision. */
     ShardMeta withRevision(long newRevision) {
         return new ShardMeta(

@@ -13,6 +13,7 @@ import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.query.SplitQueries;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
@@ -74,7 +75,8 @@ public final class ShardUpkeep implements AutoCloseable {
                 expiry::expireDue,
                 expiry::expireLeased,
                 this::trim,
-                ShardUpkeep::endHold);
+                ShardUpkeep::endHold,
+                ShardUpkeep::purge);
         Threads.repeat(thread, this::tick, TICK_MILLIS);
     }
 
@@ -148,6 +150,13 @@ public final class ShardUpkeep implements AutoCloseable {
                                 LogOperationType.RELEASE,
                                 HoldOp.newBuilder().setName(control.getHold()).build())
                         .thenApply(released -> false);
+    }
+
+    private static @Nullable CompletableFuture<Boolean> purge(LedShard shard) {
+        return shard.summary().control().getSplit().getPurging()
+                ? shard.propose(LogOperationType.PURGE, shard.reader().queryUnchanging(SplitQueries::nextPurge))
+                        .thenApply(more -> more > 0)
+                : null;
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.EnumSet;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class GoldenEntriesTest {
@@ -30,7 +31,10 @@ class GoldenEntriesTest {
                 seen.add(cursor.type());
             }
         }
-        assertThat(seen).isEqualTo(EnumSet.complementOf(EnumSet.of(LogOperationType.IDEMPOTENT)));
+        assertThat(seen)
+                .containsExactlyElementsOf(Stream.of(LogOperationType.values())
+                        .filter(type -> type.firstLevel() == 1)
+                        .toList());
     }
 
     private static void add(EntryEncoder encoder, OperationCursor cursor) {

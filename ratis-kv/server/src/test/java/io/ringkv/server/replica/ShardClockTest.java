@@ -17,7 +17,7 @@ class ShardClockTest {
         "1000, 500, 999500, 1000",
         "1000, 500, 1000500, 1001",
         "1000, -5000000, 5000000, 1010",
-        "1000, 0, 10000000000, 11000",
+        "1000, 0, 10000000000, 2000",
         // A clock that went back would be a fault of the machine; time does not follow it.
         "1000, 500, 0, 1000",
     })
@@ -43,12 +43,12 @@ class ShardClockTest {
     void doesNotCountAStopOfTheProcess() {
         AtomicLong clock = new AtomicLong();
         ShardClock time = new ShardClock(0, clock::get);
-        clock.addAndGet(2_500 * NANOS_PER_MILLI);
-        assertThat(time.millis()).isEqualTo(2_500);
+        clock.addAndGet(500 * NANOS_PER_MILLI);
+        assertThat(time.millis()).isEqualTo(500);
         // Longer than any session of a one-shot command lives.
         clock.addAndGet(20 * 60_000 * NANOS_PER_MILLI);
-        assertThat(time.millis()).isEqualTo(2_500 + ShardClock.MAX_STEP_MILLIS);
+        assertThat(time.millis()).isEqualTo(500 + ShardClock.MAX_STEP_MILLIS);
         clock.addAndGet(NANOS_PER_MILLI);
-        assertThat(time.millis()).isEqualTo(2_501 + ShardClock.MAX_STEP_MILLIS);
+        assertThat(time.millis()).isEqualTo(501 + ShardClock.MAX_STEP_MILLIS);
     }
 }

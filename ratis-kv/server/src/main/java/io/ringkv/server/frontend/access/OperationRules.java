@@ -96,6 +96,7 @@ public final class OperationRules {
                     OPERATION_TYPE_FORGET,
                     OPERATION_TYPE_EXPIRE_KEYS,
                     OPERATION_TYPE_TRIM,
+                    OPERATION_TYPE_PURGE,
                     OPERATION_TYPE_VERIFY,
                     OPERATION_TYPE_RESTORE_MARK,
                     UNRECOGNIZED -> "to be a server or manager";

@@ -65,7 +65,10 @@ final class StoreRead {
             if (before == null) {
                 break;
             }
-            Refusal outside = RangeCheck.check(body, before, records);
+            Refusal outside =
+                    type == OperationType.OPERATION_TYPE_SCAN && !body.scan().empty()
+                            ? RangeCheck.checkEpoch(read.exchange().request(), before, records)
+                            : RangeCheck.check(body, before, records);
             if (outside != null) {
                 return EncodedReply.of(outside);
             }

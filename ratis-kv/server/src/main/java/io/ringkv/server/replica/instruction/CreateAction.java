@@ -5,6 +5,7 @@ import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.CreateReplica;
+import io.ringkv.rpc.VoterAddress;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import java.io.IOException;
@@ -43,7 +44,7 @@ public final class CreateAction implements InstructionAction {
         CreateReplica create = order.message().getCreate();
         LedgerEntry entry = newReplicas.entry(
                 order, create.hasRange() ? create.getRange() : null, create.getRangeEpoch(), create.getLevel());
-        List<RaftMember> voters = votersOf(create);
+        List<RaftMember> voters = votersOf(create.getVotersList(), self);
         newReplicas.admit(order, entry);
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
         DurableFiles.deleteTree(directory.path());
@@ -55,8 +56,8 @@ public final class CreateAction implements InstructionAction {
         return EXECUTED;
     }
 
-    private List<RaftMember> votersOf(CreateReplica create) throws RefusedException {
-        List<RaftMember> voters = create.getVotersList().stream()
+    static List<RaftMember> votersOf(List<VoterAddress> named, ServerId self) throws RefusedException {
+        List<RaftMember> voters = named.stream()
                 .map(voter -> new RaftMember(voter.getServerId(), voter.getRaftAddress()))
                 .toList();
         if (voters.stream().map(RaftMember::id).distinct().count() != voters.size()) {

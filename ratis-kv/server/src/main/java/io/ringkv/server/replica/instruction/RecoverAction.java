@@ -120,7 +120,13 @@ public final class RecoverAction implements InstructionAction {
                 paths.store(former.group()),
                 former.leastEnd());
         ReplicaRecovery.Recovered recovered = ReplicaRecovery.run(
-                place, engines, meta -> entries.restoreMark(meta, entry.incarnation(), order.epoch()));
+                place,
+                engines,
+                meta -> entries.restoreMark(
+                        meta,
+                        entry.incarnation(),
+                        order.epoch(),
+                        order.message().getRecover()));
         RaftMember member = new RaftMember(
                 self.value(), order.message().getRecover().getVoter().getRaftAddress());
         directory.makeRecovered(member, recovered.snapshot(), recovered.position());

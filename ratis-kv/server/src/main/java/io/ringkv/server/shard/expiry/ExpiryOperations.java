@@ -113,7 +113,10 @@ public final class ExpiryOperations {
             byte[] stored = changes.record(key);
             if (stored != null && key[0] == InternalKey.LEASE) {
                 LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), stored);
-                if (lease.getDeadlineMillis() < changes.now()) {
+                if (lease.getDeadlineMillis() < changes.now()
+                        && changes.meta()
+                                .range()
+                                .contains(TxnMessages.tokenOf(ByteString.copyFrom(InternalKey.userKey(key))))) {
                     replace(key, lease, null);
                     deleted++;
                 }

@@ -1,5 +1,6 @@
 package io.ringkv.server.shard.history;
 
+import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.shard.InternalKey;
@@ -16,6 +17,11 @@ public final class HistoryKeys {
     /** The key of the {@link ChangeRecord} of a revision. */
     public static byte[] change(long revision) {
         return InternalKey.of(InternalKey.HISTORY, 0, InternalKey.number(revision));
+    }
+
+    /** The revision in the key of a change record. */
+    public static long revisionOf(byte[] key) {
+        return new ByteReader(key, PREFIX_BYTES, Long.BYTES).readLong();
     }
 
     /** The key of an old version. Versions are sorted by user key, and then newest first. */

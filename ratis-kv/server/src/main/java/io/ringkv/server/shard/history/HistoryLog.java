@@ -9,7 +9,6 @@ import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
-import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.EntryChanges;
 import io.ringkv.server.shard.InternalKey;
@@ -198,17 +197,12 @@ public final class HistoryLog {
         int left = changesMax;
         while (left > 0 && trimmed < logged) {
             byte[] key = HistoryKeys.change(trimmed + 1);
-            byte[] stored = Objects.requireNonNull(changes.record(key));
-            ChangeRecord oldest = Protobuf.stored(ChangeRecord.parser(), stored);
+
+            ChangeRecord oldest = Protobuf.stored(ChangeRecord.parser(), Objects.requireNonNull(changes.record(key)));
             if (!all && !isDue(control, bytes(), oldest, now)) {
                 break;
             }
-            for (ChangeRecord.Item item : oldest.getItemsList()) {
-                if (item.getReplacedRevision() != 0) {
-                    changes.remove(HistoryKeys.version(item.getKey().toByteArray(), item.getReplacedRevision()));
-                }
-            }
-            changes.change(key, stored, ChangeSet.tombstone());
+            delete(key, oldest);
             trimmed = oldest.getRevision();
             left -= Math.max(1, oldest.getItemsCount());
         }
@@ -224,6 +218,20 @@ public final class HistoryLog {
                     .setHistoryFloor(Math.max(trimmed, control.getHistoryFloor())));
         }
         return left <= 0;
+    }
+
+    /** What the child of a split inherits is left to the purge. */
+    private void delete(byte[] key, ChangeRecord record) {
+        boolean isInherited = changes.isHandingOver()
+                && record.getRevision() <= control().getSplit().getRevision();
+        for (ChangeRecord.Item item : record.getItemsList()) {
+            if (item.getReplacedRevision() != 0 && (!isInherited || changes.owns(InternalKey.data(item.getKey())))) {
+                changes.remove(HistoryKeys.version(item.getKey().toByteArray(), item.getReplacedRevision()));
+            }
+        }
+        if (!isInherited) {
+            changes.remove(key);
+        }
     }
 
     private long bytes() {
@@ -246,7 +254,7 @@ public final class HistoryLog {
         }
         long keep = control.getHistorySettings().getKeepMillis();
         boolean isOld = now - oldest.getTimeMillis() > (keep == 0 ? DEFAULT_KEEP_MILLIS : keep);
-        return (isOld || bytes > BYTES_MAX || hasLapsed(control, now))
+        return (isOld || bytes - control.getSplit().getHistoryBytes() > BYTES_MAX || hasLapsed(control, now))
                 && control.getPinsList().stream().allMatch(pin -> oldest.getRevision() <= pin.getRevision());
     }
 

@@ -6,8 +6,10 @@ import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.shard.ClientSession;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
+import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.SessionCodec;
 import io.ringkv.server.shard.SessionTable;
+import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardMetaCodec;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
@@ -16,6 +18,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -34,6 +37,7 @@ public final class SnapshotWriter {
     private final BooleanSupplier cancelled;
     private final DigestSum digest = new DigestSum();
     private final ByteWriter index = new ByteWriter(SnapshotFormat.CHUNK_BYTES);
+    private boolean isNew;
     private long indexEntries;
     private long indexedUpTo;
     private long dataBytes;
@@ -76,6 +80,21 @@ public final class SnapshotWriter {
         }
     }
 
+    /** Writes a state that no replica has yet, so that there are no counts and no digest to compare it with. */
+    public static void writeNew(
+            ShardMeta meta, Position position, List<ClientSession> sessions, StoreCursor records, Path file)
+            throws IOException {
+        SnapshotWriter writer = new SnapshotWriter(
+                new SnapshotContents(SnapshotHeader.of(meta, position), meta, sessions, new byte[0], 0, 0, Digest.ZERO),
+                () -> false);
+        writer.isNew = true;
+        try {
+            writer.write(records, file);
+        } catch (StateDamagedException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
+
     /** The fraction of the records that is written, from 0 to 1. May be called from any thread. */
     public double progress() {
         return progress;
@@ -97,7 +116,9 @@ public final class SnapshotWriter {
         writeSessions(out);
         long keys = writeRecords(channel, out, records);
         ShardState.addMeta(digest, contents.meta());
-        check(keys, digest.value());
+        if (!isNew) {
+            check(keys, digest.value());
+        }
         long indexOffset = out.position();
         writeIndex(out);
         SnapshotTrailer trailer = new SnapshotTrailer(

@@ -1,0 +1,114 @@
+package io.ringkv.server.replica.instruction;
+
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.file.DurableFiles;
+import io.ringkv.raft.LogPosition;
+import io.ringkv.raft.RaftMember;
+import io.ringkv.raft.storage.GroupDirectory;
+import io.ringkv.rpc.CreateChild;
+import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.query.ChildSnapshot;
+import io.ringkv.server.replica.HostedReplica;
+import io.ringkv.server.replica.HostedReplicas;
+import io.ringkv.server.replica.ReplicaPaths;
+import io.ringkv.server.replica.ledger.LedgerEntry;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.split.ChildState;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates one of the first replicas of a split's child from this server's replica of the parent.
+ *
+ * <p>The steps, any of which may be the last before a crash: record PREPARED in the ledger; write the snapshot; create the
+ * directory with it, atomically; record MEMBER; open the group. A group that the ledger knows in any other state is never
+ * created again, because its replica may have acknowledged entries.
+ */
+public final class CreateChildAction implements InstructionAction {
+    private static final Logger LOG = LoggerFactory.getLogger(CreateChildAction.class);
+
+    private final ServerId self;
+    private final ReplicaPaths paths;
+    private final HostedReplicas replicas;
+    private final NewReplicas newReplicas;
+    private final DiskSteps steps;
+
+    public CreateChildAction(
+            ServerId self, ReplicaPaths paths, HostedReplicas replicas, NewReplicas newReplicas, DiskSteps steps) {
+        this.self = self;
+        this.paths = paths;
+        this.replicas = replicas;
+        this.newReplicas = newReplicas;
+        this.steps = steps;
+    }
+
+    @Override
+    public CompletableFuture<Boolean> act(Order order) throws RefusedException, IOException {
+        LedgerEntry known = order.known();
+        if (known != null && known.state() == LedgerEntry.State.MEMBER) {
+            return EXECUTED;
+        }
+        if (known != null && known.state() != LedgerEntry.State.PREPARED) {
+            throw new RefusedException("the ledger already has the group, as " + known.state());
+        }
+        CreateChild create = order.message().getCreateChild();
+        List<RaftMember> voters = CreateAction.votersOf(create.getVotersList(), self);
+        HostedReplica parent = replicas.of(IdMessages.groupId(create.getParentGroupId()));
+        ShardId shard = new ShardId(order.message().getShard());
+        try {
+            ControlRecord.Split split = parent == null ? null : ChildSnapshot.handover(parent.reader(), shard);
+            ShardMeta meta = parent == null ? null : parent.meta();
+            if (parent == null || split == null || meta == null) {
+                throw new RefusedException("this server has no replica of the parent that has the handover");
+            }
+            // With this floor, a replica that loses its snapshot is LOST instead of starting an empty shard.
+            LedgerEntry entry = newReplicas
+                    .entry(order, split.getChildRange(), meta.rangeEpoch(), meta.level())
+                    .withFloor(ChildSnapshot.POSITION.index());
+            create(order, entry, parent.reader(), new ChildState(meta, split, entry.incarnation()), voters);
+        } catch (EngineClosedException e) {
+            throw new RefusedException("this server's replica of the parent is not open");
+        }
+        return EXECUTED;
+    }
+
+    private void create(Order order, LedgerEntry entry, ShardReader parent, ChildState child, List<RaftMember> voters)
+            throws RefusedException, IOException {
+        newReplicas.admit(order, entry);
+        steps.made(entry.group(), DiskSteps.Step.PREPARED_IN_LEDGER);
+        GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
+        Path store = paths.store(entry.group());
+        DurableFiles.deleteTree(directory.path());
+        DurableFiles.deleteTree(store);
+        DurableFiles.createDirectories(store);
+        try {
+            Path snapshot = store.resolve("first-snapshot");
+            if (!ChildSnapshot.write(parent, child, order.epoch(), snapshot)) {
+                throw new RefusedException("the parent dropped the handover during the copy");
+            }
+            directory.makeFromSnapshot(
+                    voters, snapshot, new LogPosition(ChildSnapshot.POSITION.term(), ChildSnapshot.POSITION.index()));
+        } finally {
+            DurableFiles.deleteTree(store);
+        }
+        steps.made(entry.group(), DiskSteps.Step.DIRECTORY_MADE);
+        LedgerEntry member = entry.withState(LedgerEntry.State.MEMBER, "");
+        newReplicas.write(order, member);
+        steps.made(entry.group(), DiskSteps.Step.MEMBER_IN_LEDGER);
+        LOG.info(
+                "event=child-created shard={} parent={} group={} voters={}",
+                entry.shard(),
+                child.parent().shard(),
+                entry.group(),
+                voters);
+        newReplicas.host(member);
+    }
+}

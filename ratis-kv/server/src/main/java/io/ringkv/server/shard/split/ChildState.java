@@ -1,0 +1,93 @@
+package io.ringkv.server.shard.split;
+
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.RecordSource;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.history.HistoryKeys;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Derives the first state of a split's child from the records of its parent.
+ *
+ * @param parent the parent's meta at any time since the split
+ * @param split the handover
+ * @param incarnation 1, or more if the child is recovered with data loss, which may have lost any of its writes
+ */
+public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarnation) {
+    public ShardMeta meta(long replicaEpoch) {
+        return new ShardMeta(
+                new ShardId(split.getRequest().getChildShard()),
+                parent.lineage(),
+                incarnation,
+                range(),
+                parent.rangeEpoch(),
+                replicaEpoch,
+                0,
+                revision(),
+                split.getTimeMillis(),
+                split.getLevel(),
+                false,
+                0);
+    }
+
+    private TokenRange range() {
+        return ShardMapMessages.fromMessage(split.getChildRange());
+    }
+
+    /** Whether the child continues the parent's sessions and history. */
+    public boolean isContinuous() {
+        return incarnation == 1;
+    }
+
+    private long revision() {
+        return split.getRevision() + (incarnation - 1) * ShardMeta.SKIPPED_REVISIONS;
+    }
+
+    /**
+     * The child's record under a key of the parent; null if it has none.
+     *
+     * @param records the parent's records, from the same state as this one if it is an idempotency bucket
+     */
+    public byte @Nullable [] inherit(byte[] key, byte[] record, RecordSource records) {
+        if (key[0] == InternalKey.HISTORY
+                && !(isContinuous() && split.getChildControl().getHistoryOn())) {
+            return null;
+        }
+        Token token = SplitOperations.tokenOf(key);
+        byte[] inherited = token != null
+                ? (range().contains(token) ? record : null)
+                : switch (key[0]) {
+                    case InternalKey.HISTORY -> HistoryKeys.revisionOf(key) <= split.getRevision() ? record : null;
+                    case InternalKey.META -> control().toByteArray();
+                    case InternalKey.IDEMPOTENCY ->
+                        key[1] == InternalKey.SAVED_BUCKETS
+                                ? null
+                                : bucketAtSplit(records.get(InternalKey.savedBucket(key)), record);
+                    default -> null;
+                };
+        return inherited == null || ChangeSet.isTombstone(inherited) ? null : inherited;
+    }
+
+    private ControlRecord control() {
+        ControlRecord inherited = split.getChildControl();
+        if (isContinuous()) {
+            return inherited;
+        }
+        return ControlRecord.newBuilder()
+                .setHistorySettings(inherited.getHistorySettings())
+                .setLeaseFloor(revision())
+                .build();
+    }
+
+    /** A saved bucket has one more byte, so that an absent one can be saved too. */
+    private static byte[] bucketAtSplit(byte @Nullable [] saved, byte[] current) {
+        return saved == null ? current : Arrays.copyOf(saved, saved.length - 1);
+    }
+}

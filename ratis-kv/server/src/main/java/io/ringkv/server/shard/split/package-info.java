@@ -1,0 +1,5 @@
+/** The parent's side of a split, and the child's first state. Pure. See docs/splitting.md. */
+@NullMarked
+package io.ringkv.server.shard.split;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,282 @@
+package io.ringkv.server.shard;
+
+import static io.ringkv.server.log.LogOperationType.ABORT;
+import static io.ringkv.server.log.LogOperationType.EXPIRE_KEYS;
+import static io.ringkv.server.log.LogOperationType.FENCE;
+import static io.ringkv.server.log.LogOperationType.GRANT;
+import static io.ringkv.server.log.LogOperationType.HOLD;
+import static io.ringkv.server.log.LogOperationType.IDEMPOTENT;
+import static io.ringkv.server.log.LogOperationType.PURGE;
+import static io.ringkv.server.log.LogOperationType.RESTORE_MARK;
+import static io.ringkv.server.log.LogOperationType.SPLIT_BEGIN;
+import static io.ringkv.server.log.LogOperationType.SPLIT_END;
+import static io.ringkv.server.log.LogOperationType.TRIM;
+import static io.ringkv.server.shard.Level2Shard.write;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.EndSplit;
+import io.ringkv.rpc.GrantOp;
+import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.IdempotentOp;
+import io.ringkv.rpc.SplitShard;
+import io.ringkv.rpc.TxnId;
+import io.ringkv.server.log.ByteReader;
+import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.proto.ExpireKeysOp;
+import io.ringkv.server.proto.PurgeOp;
+import io.ringkv.server.proto.RestoreMarkOp;
+import io.ringkv.server.proto.SplitBeginOp;
+import io.ringkv.server.proto.TrimOp;
+import io.ringkv.server.query.ExpiryQueries;
+import io.ringkv.server.query.HistoryQueries;
+import io.ringkv.server.query.SplitQueries;
+import io.ringkv.server.shard.split.ChildState;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class SplitOperationsTest {
+    private static final long MINUTE = 60_000;
+    private static final Token MIDDLE = new Token(Long.MAX_VALUE);
+    private static final TokenRange LOWER = new TokenRange(Token.MAX, MIDDLE);
+    private static final SplitShard SPLIT =
+            SplitShard.newBuilder().setToken(MIDDLE.bits()).setChildShard(8).build();
+    private static final EndSplit END = EndSplit.newBuilder().setChildShard(8).build();
+
+    private final Level2Shard parent = new Level2Shard();
+    private final List<String> lower = keys(true);
+    private final List<String> upper = keys(false);
+
+    private static List<String> keys(boolean inLower) {
+        return Stream.iterate(0, i -> i + 1)
+                .map(i -> "k" + i)
+                .filter(key -> LOWER.contains(KeyHash.token(ShardFixture.utf8(key))) == inLower)
+                .limit(3)
+                .toList();
+    }
+
+    private SplitBeginOp prepareSplit() {
+        parent.send(FENCE, ShardFixture.fence(5, 77));
+        return SplitBeginOp.newBuilder()
+                .setSplit(SPLIT)
+                .setReplicaEpoch(5)
+                .setOperation(77)
+                .setHold(parent.send(HOLD, HoldOp.getDefaultInstance()).revision())
+                .build();
+    }
+
+    private void putOnce(String key, int bucket, int digest) {
+        byte[] bytes = new byte[16];
+        bytes[0] = (byte) bucket;
+        bytes[15] = (byte) digest;
+        parent.send(
+                IDEMPOTENT,
+                IdempotentOp.newBuilder()
+                        .setPut(ShardFixture.put(key, "once"))
+                        .setKeyDigest(ByteString.copyFrom(bytes))
+                        .build());
+    }
+
+    /** Gives both halves records of every kind. */
+    private void fill() {
+        parent.retain();
+        for (List<String> keys : List.of(lower, upper)) {
+            long token = KeyHash.token(ShardFixture.utf8(keys.get(0))).bits();
+            ByteString lease = TxnMessages.leaseId(
+                    new Token(token),
+                    parent.send(
+                                    GRANT,
+                                    GrantOp.newBuilder()
+                                            .setToken(token)
+                                            .setTtlMillis(5_000)
+                                            .build())
+                            .revision());
+            parent.put(keys.get(0), "old");
+            parent.txn(
+                    write(keys.get(0), "new"),
+                    write(keys.get(1), "ttl").setTtlMillis(1_000),
+                    write(keys.get(2), "leased").setLease(lease));
+        }
+        putOnce(lower.get(0), 1, 1);
+    }
+
+    private ShardState child(int incarnation) {
+        ChildState child =
+                new ChildState(parent.meta(), parent.summary().control().getSplit(), incarnation);
+        ShardState state = new ShardState();
+        state.setMeta(child.meta(2));
+        for (StoreCursor cursor = parent.cursor(new byte[0]); cursor.next(); ) {
+            if (cursor.key()[0] == InternalKey.SESSION) {
+                SessionCodec.decode(new ByteReader(cursor.record()), state.sessions());
+            }
+            state.countRecord(cursor.key(), null, child.inherit(cursor.key(), cursor.record(), parent::record));
+        }
+        return state;
+    }
+
+    private void purge() {
+        while (parent.summary().control().hasSplit()) {
+            assertThat(parent.send(PURGE, SplitQueries.nextPurge(parent)).code())
+                    .isEqualTo(ErrorCode.OK);
+        }
+    }
+
+    @Test
+    void aSplitNeedsItsFenceItsHoldAndNoParts() {
+        TxnId id = parent.reserve();
+        parent.prepare(id, List.of(), write(lower.get(0), "1"));
+        SplitBeginOp begin = prepareSplit();
+
+        assertThat(parent.send(SPLIT_BEGIN, begin).code()).isEqualTo(ErrorCode.LOCKED);
+        parent.finish(ABORT, id, 0);
+        assertThat(parent.send(
+                                SPLIT_BEGIN,
+                                begin.toBuilder().setHold(begin.getHold() - 1).build())
+                        .code())
+                .isEqualTo(ErrorCode.HOLD_ENDED);
+        assertThat(parent.send(
+                                SPLIT_BEGIN,
+                                begin.toBuilder()
+                                        .setSplit(SPLIT.toBuilder().setToken(-1))
+                                        .build())
+                        .code())
+                .isEqualTo(ErrorCode.INVALID_ARGUMENT);
+        parent.send(FENCE, ShardFixture.fence(6, 77));
+        assertThat(parent.send(SPLIT_BEGIN, begin).code()).isEqualTo(ErrorCode.STALE_INSTRUCTION);
+
+        assertThat(parent.meta().range().isFullCircle()).isTrue();
+    }
+
+    @Test
+    void theChildIsTheSameWheneverItIsMade() {
+        fill();
+        long revision = parent.send(SPLIT_BEGIN, prepareSplit()).revision();
+        ShardState early = child(1);
+
+        assertThat(parent.put(lower.get(0), "late").code()).isEqualTo(ErrorCode.NOT_RESPONSIBLE);
+        putOnce(upper.get(0), 1, 2);
+        putOnce(upper.get(0), 2, 1);
+        List<ByteString> everything = parent.fixture.records().keySet().stream()
+                .map(ByteString::copyFrom)
+                .toList();
+        assertThat(ExpiryQueries.deadlines(parent, MINUTE).due()).hasSize(2);
+        parent.at(30 * MINUTE)
+                .send(
+                        EXPIRE_KEYS,
+                        ExpireKeysOp.newBuilder()
+                                .addAllKeys(everything)
+                                .addAllEndedLeases(ExpiryQueries.attachedLeases(parent, ByteString.EMPTY))
+                                .build());
+        parent.at(120 * MINUTE).send(TRIM, TrimOp.getDefaultInstance());
+        assertThat(parent.send(
+                                PURGE,
+                                PurgeOp.newBuilder()
+                                        .setRevision(revision)
+                                        .addAllKeys(everything)
+                                        .build())
+                        .code())
+                .isEqualTo(ErrorCode.STALE_INSTRUCTION);
+
+        assertThat(parent.summary().control().getHistoryOn()).isFalse();
+        assertThat(child(1).digest()).isEqualTo(early.digest());
+        assertThat(early.meta())
+                .extracting(ShardMeta::range, ShardMeta::rangeEpoch, ShardMeta::revision)
+                .containsExactly(LOWER, 2L, revision);
+        assertThat(early.keys() - early.internalCounts().records()).isEqualTo(3);
+        assertThat(early.internalCounts())
+                .extracting(ShardState.InternalCounts::leases, ShardState.InternalCounts::indexEntries)
+                .containsExactly(1L, 3L);
+        assertThat(early.sessions().find(parent.session))
+                .extracting(ClientSession::resultCount)
+                .isEqualTo(7);
+        assertThat(early.control())
+                .extracting(ControlRecord::getHistoryOn, ControlRecord::getHold)
+                .containsExactly(true, 0L);
+    }
+
+    @Test
+    void thePurgeLeavesOnlyTheParentsHalfAndItsHistory() {
+        fill();
+        SplitBeginOp begin = prepareSplit();
+        long revision = parent.send(SPLIT_BEGIN, begin).revision();
+        putOnce(upper.get(0), 1, 2);
+        assertThat(parent.send(SPLIT_BEGIN, begin).code()).isEqualTo(ErrorCode.STALE_INSTRUCTION);
+        assertThat(parent.send(SPLIT_END, END.toBuilder().setChildShard(9).build())
+                        .code())
+                .isEqualTo(ErrorCode.STALE_INSTRUCTION);
+
+        parent.send(SPLIT_END, END);
+        purge();
+
+        ChangesOp watch = ChangesOp.newBuilder()
+                .setPrefix(true)
+                .setRange(ShardMapMessages.toMessage(parent.meta().range()))
+                .build();
+        assertThat(((ChangesResult) Objects.requireNonNull(
+                                HistoryQueries.changes(parent, watch, 1).body()))
+                        .getChangesCount())
+                .isEqualTo(5);
+        assertThat(HistoryQueries.changes(
+                                parent,
+                                watch.toBuilder().setRange(Level2Shard.RING).build(),
+                                revision)
+                        .code())
+                .isEqualTo(ErrorCode.RANGE_CHANGED);
+        parent.at(120 * MINUTE).send(TRIM, TrimOp.getDefaultInstance());
+        assertThat(lower.stream().map(parent::value)).containsOnly("absent");
+        assertThat(upper.stream().map(parent::value)).containsExactly("once", "ttl", "leased");
+        assertThat(parent.summary().counts())
+                .as("a lease, three index entries and a bucket")
+                .isEqualTo(new ShardState.InternalCounts(5, 0, 3, 1));
+    }
+
+    private RestoreMarkOp.Builder mark(TokenRange published, long rangeEpoch) {
+        return RestoreMarkOp.newBuilder()
+                .setIncarnation(2)
+                .setRevision(1_000)
+                .setRange(ShardMapMessages.toMessage(published))
+                .setRangeEpoch(rangeEpoch);
+    }
+
+    @Test
+    void aRecoveryDropsASplitThatWasNeverPublished() {
+        fill();
+        parent.send(SPLIT_BEGIN, prepareSplit());
+
+        parent.send(RESTORE_MARK, mark(TokenRange.fullCircle(), 1).build());
+        parent.fixture.ofIncarnation(2);
+        purge();
+
+        assertThat(parent.meta().range().isFullCircle()).isTrue();
+        assertThat(lower.stream().map(parent::value)).containsExactly("once", "ttl", "leased");
+        assertThat(parent.fixture.records().keySet()).noneMatch(key -> key[0] == InternalKey.SESSION);
+    }
+
+    @Test
+    void aRecoveryAppliesAPublishedSplitThatTheSurvivorLacks() {
+        fill();
+
+        parent.send(
+                RESTORE_MARK,
+                mark(new TokenRange(MIDDLE, Token.MAX), 2).setSplit(SPLIT).build());
+
+        ShardState child = child(2);
+        assertThat(child.meta())
+                .extracting(ShardMeta::range, ShardMeta::rangeEpoch, ShardMeta::revision)
+                .containsExactly(LOWER, 2L, 1_000 + ShardMeta.SKIPPED_REVISIONS);
+        assertThat(child.keys() - child.internalCounts().records()).isEqualTo(3);
+        assertThat(child.internalCounts().historyBytes()).isZero();
+        assertThat(parent.meta().range()).isEqualTo(new TokenRange(MIDDLE, Token.MAX));
+    }
+}
