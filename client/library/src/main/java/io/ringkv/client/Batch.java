@@ -165,6 +165,16 @@ public final class Batch {
             return new Batch(items.build(), keys);
         }
 
+        /**
+         * Builds a batch for {@link RingKvClient#transact(Batch)}, which may have 1000 operations.
+         *
+         * @throws io.ringkv.common.error.RingKvException BATCH_EMPTY or TXN_TOO_LARGE
+         */
+        public Batch buildForTransaction() {
+            LimitChecks.checkTransaction(keys.size(), 0, bytes);
+            return keys.isEmpty() ? build() : new Batch(items.build(), keys);
+        }
+
         private void count(Bytes key, Bytes value) {
             LimitChecks.checkKeyLength(key.size());
             LimitChecks.checkValueLength(value.size());

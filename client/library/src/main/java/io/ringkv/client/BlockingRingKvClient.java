@@ -298,6 +298,11 @@ public final class BlockingRingKvClient implements AutoCloseable {
         return await(mayBlock().transact(batch, options), ErrorCode.OUTCOME_UNKNOWN);
     }
 
+    /** Applies a batch atomically, on any shards, if the token still holds its lock. Otherwise throws LOCK_LOST. */
+    public BatchResult transact(Batch batch, FencingToken guard, WriteOptions options) {
+        return await(mayBlock().transact(batch, guard, options), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
     /** Begins a transaction that the caller commits, and repeats after a conflict. */
     public BlockingTransaction begin(Duration timeout) {
         return client.begin(timeout).blocking();

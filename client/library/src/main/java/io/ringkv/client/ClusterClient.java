@@ -19,6 +19,7 @@ import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetStatusRequest;
 import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnWrite;
 import java.time.Duration;
 import java.util.Collection;
@@ -168,10 +169,19 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     @Override
     public CompletableFuture<BatchResult> transact(Batch batch, WriteOptions options) {
+        return transact(List.of(), batch, options);
+    }
+
+    @Override
+    public CompletableFuture<BatchResult> transact(Batch batch, FencingToken guard, WriteOptions options) {
+        return transact(List.of(Transaction.check(guard)), batch, options);
+    }
+
+    private CompletableFuture<BatchResult> transact(List<TxnCheck> guards, Batch batch, WriteOptions options) {
         List<TxnWrite> writes = batch.toOperation().getItemsList().stream()
                 .map(item -> TxnWrite.newBuilder().setItem(item).build())
                 .toList();
-        return new TransactionRetries(calls, options).run(writes);
+        return new TransactionRetries(calls, options).run(guards, writes);
     }
 
     @Override
@@ -186,13 +196,13 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     @Override
     public Leases leases() {
-        return new Leases(calls);
+        return new Leases(calls, Calls.DEFAULT_TIMEOUT);
     }
 
     @Override
     public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key, ReadOptions options) {
         LimitChecks.checkKeyLength(key.size());
-        return leases().expiryOf(key, options.timeout());
+        return leases().withTimeout(options.timeout()).expiryOf(key, options.timeout());
     }
 
     @Override

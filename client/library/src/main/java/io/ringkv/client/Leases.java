@@ -26,17 +26,25 @@ import java.util.stream.Stream;
 
 /**
  * Grants, renews and revokes leases. A lease ends when it has not been renewed for its TTL, and never comes back. The keys
- * that are attached to it, on any shards, are then deleted within about a second. Thread-safe; each request has a timeout
- * of 5 s.
+ * that are attached to it, on any shards, are then deleted within about a second. Thread-safe; requests have a timeout
+ * of 5 s by default.
  */
 public final class Leases {
     /** The TTL of a lease, unless another is asked for. */
     public static final Duration DEFAULT_TTL = Duration.ofSeconds(15);
 
     private final Calls calls;
+    private final Duration requestTimeout;
 
-    Leases(Calls calls) {
+    Leases(Calls calls, Duration requestTimeout) {
+        LimitChecks.checkRequestTimeoutMillis(requestTimeout.toMillis());
         this.calls = calls;
+        this.requestTimeout = requestTimeout;
+    }
+
+    /** Returns a view whose requests have this timeout. Automatic renewals keep their own. */
+    public Leases withTimeout(Duration changed) {
+        return new Leases(calls, changed);
     }
 
     /** Grants a lease of 5 s to 1 h, which this client renews until it is closed. */
@@ -54,7 +62,7 @@ public final class Leases {
     /** Grants a lease of 5 s to 1 h, which the caller must renew. */
     public CompletableFuture<LeaseId> grant(Duration ttl) {
         LimitChecks.checkLeaseMillis(TimeUnit.MILLISECONDS.convert(ttl));
-        return calls.withMap(Calls.DEFAULT_TIMEOUT, map -> {
+        return calls.withMap(requestTimeout, map -> {
             Token token = new Token(calls.core().random().nextLong());
             GrantOp grant = GrantOp.newBuilder()
                     .setToken(token.bits())
@@ -64,19 +72,19 @@ public final class Leases {
                     OperationType.OPERATION_TYPE_GRANT,
                     grant,
                     token,
-                    Calls.DEFAULT_TIMEOUT,
+                    requestTimeout,
                     (reply, shard) -> new LeaseId(new Token(reply.getNumber()), reply.getRevision()));
         });
     }
 
     /** Renews a lease once, and returns its TTL. Fails with LEASE_ENDED. */
     public CompletableFuture<Duration> renew(LeaseId id) {
-        return send(OperationType.OPERATION_TYPE_RENEW, id, Calls.DEFAULT_TIMEOUT);
+        return send(OperationType.OPERATION_TYPE_RENEW, id, requestTimeout);
     }
 
     /** Ends a lease. Returns false if it had ended before. */
     public CompletableFuture<Boolean> revoke(LeaseId id) {
-        return send(OperationType.OPERATION_TYPE_REVOKE, id, Calls.DEFAULT_TIMEOUT)
+        return send(OperationType.OPERATION_TYPE_REVOKE, id, requestTimeout)
                 .thenApply(ttl -> true)
                 .exceptionallyCompose(failure -> Calls.codeOf(failure) == ErrorCode.LEASE_ENDED
                         ? Calls.done(false)
@@ -101,7 +109,7 @@ public final class Leases {
     /** Lists all leases, shard by shard. */
     public CompletableFuture<List<LeaseStatus>> list() {
         return calls.withMap(
-                        Calls.DEFAULT_TIMEOUT,
+                        requestTimeout,
                         map -> Calls.all(map.shards().stream()
                                 .map(shard -> list(shard, ByteString.EMPTY, new ArrayList<>()))
                                 .toList()))
@@ -121,7 +129,7 @@ public final class Leases {
                 OperationType.OPERATION_TYPE_LEASES,
                 operation,
                 token,
-                Calls.DEFAULT_TIMEOUT,
+                requestTimeout,
                 (reply, shard) -> LeasesResult.parseFrom(reply.getBody()));
     }
 

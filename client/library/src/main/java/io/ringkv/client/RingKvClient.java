@@ -315,6 +315,11 @@ public interface RingKvClient extends AutoCloseable {
         return unwrap().transact(batch, options);
     }
 
+    /** Applies a batch atomically, on any shards, if the token still holds its lock. Otherwise fails with LOCK_LOST. */
+    default CompletableFuture<BatchResult> transact(Batch batch, FencingToken guard, WriteOptions options) {
+        return unwrap().transact(batch, guard, options);
+    }
+
     /** Begins a transaction that the caller commits, and repeats after a conflict. The timeout applies to each request. */
     default Transaction begin(Duration timeout) {
         return unwrap().begin(timeout);

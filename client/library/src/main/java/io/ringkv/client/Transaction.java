@@ -204,8 +204,7 @@ public final class Transaction {
             checkRoom(0);
             ended = true;
             // Guards come first, so that a lost lock is not reported as a conflict.
-            guards.forEach(token -> checks.add(
-                    check(token.lock()).setCreateRevision(token.value()).build()));
+            guards.forEach(token -> checks.add(check(token)));
             reads.forEach((key, read) ->
                     checks.add(check(key).setModRevision(read.modRevision()).build()));
             buffered = List.copyOf(writes.values());
@@ -332,6 +331,10 @@ public final class Transaction {
             throw new IllegalStateException("The transaction has ended. Begin a new one.");
         }
         LimitChecks.checkTransaction(reads.size() + writes.size() + guards.size() + more, 0, 0);
+    }
+
+    static TxnCheck check(FencingToken token) {
+        return check(token.lock()).setCreateRevision(token.value()).build();
     }
 
     private static TxnCheck.Builder check(Bytes key) {

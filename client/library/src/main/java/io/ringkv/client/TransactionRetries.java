@@ -3,6 +3,7 @@ package io.ringkv.client;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnWrite;
 import java.time.Duration;
 import java.util.List;
@@ -78,18 +79,20 @@ final class TransactionRetries {
     }
 
     /** Applies a batch, whose conditions the shards evaluate under their locks. */
-    CompletableFuture<BatchResult> run(List<TxnWrite> writes) {
-        return Commit.run(calls, List.of(), writes, timeout).thenCompose(outcome -> {
+    CompletableFuture<BatchResult> run(List<TxnCheck> guards, List<TxnWrite> writes) {
+        return Commit.run(calls, guards, writes, timeout).thenCompose(outcome -> {
             RingKvException failure = outcome.failure();
             if (failure == null) {
                 return Calls.done(new BatchResult(
                         outcome.shard(), true, outcome.revision(), Optional.empty(), OptionalInt.empty()));
             }
-            if (failure.family() == ErrorFamily.CONDITION_FAILED && !outcome.isRetryable()) {
+            if (failure.family() == ErrorFamily.CONDITION_FAILED
+                    && failure.code() != ErrorCode.LOCK_LOST
+                    && !outcome.isRetryable()) {
                 return Calls.done(new BatchResult(
                         outcome.shard(), false, 0, Optional.of(failure.code()), OptionalInt.of(outcome.failedIndex())));
             }
-            return backOff(failure, outcome.isRetryable()).thenCompose(over -> run(writes));
+            return backOff(failure, outcome.isRetryable()).thenCompose(over -> run(guards, writes));
         });
     }
 

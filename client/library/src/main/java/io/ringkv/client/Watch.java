@@ -34,6 +34,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     private final Events events = new Events();
     private final long startDeadlineNanos;
     private volatile boolean closed;
+    private volatile Optional<WatchCursor> initialCursor = Optional.empty();
 
     // Only on the event loop.
     private boolean listing;
@@ -79,6 +80,11 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         return batch;
     }
 
+    /** The position before the first event; empty if the watch begins with a listing. */
+    public Optional<WatchCursor> initialCursor() {
+        return initialCursor;
+    }
+
     /** Returns the blocking iterator, always the same one. It ends after {@link WatchEvent.HistoryGone}, or when the watch is closed. */
     @Override
     public Iterator<WatchEvent> iterator() {
@@ -99,6 +105,9 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
             return;
         }
         if (!started.isDone() && ranges.stream().allMatch(WatchedRange::hasBegun)) {
+            Map<TokenRange, Long> revisions = new HashMap<>();
+            ranges.forEach(range -> range.addPosition(revisions));
+            initialCursor = listing ? Optional.empty() : Optional.of(new WatchCursor(cluster, revisions));
             started.complete(this);
             return;
         }

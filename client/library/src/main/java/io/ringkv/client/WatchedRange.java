@@ -90,6 +90,10 @@ final class WatchedRange {
     void handOver(List<WatchEvent> batch, Map<TokenRange, Long> revisions) {
         batch.addAll(events);
         events.clear();
+        addPosition(revisions);
+    }
+
+    void addPosition(Map<TokenRange, Long> revisions) {
         revisions.put(range, revision);
     }
 
