@@ -36,8 +36,16 @@ import io.ringkv.cli.data.IncrementCommand;
 import io.ringkv.cli.data.MultiGetCommand;
 import io.ringkv.cli.data.PutCommand;
 import io.ringkv.cli.data.ScanCommand;
+import io.ringkv.cli.data.TransactionCommand;
 import io.ringkv.cli.doctor.AcknowledgeLossCommand;
 import io.ringkv.cli.doctor.DoctorCommand;
+import io.ringkv.cli.lease.ElectCommand;
+import io.ringkv.cli.lease.LeaseGrantCommand;
+import io.ringkv.cli.lease.LeaseListCommand;
+import io.ringkv.cli.lease.LeaseRenewCommand;
+import io.ringkv.cli.lease.LeaseRevokeCommand;
+import io.ringkv.cli.lease.LockCommand;
+import io.ringkv.cli.lease.TtlCommand;
 import io.ringkv.cli.replica.HandoffCommand;
 import io.ringkv.cli.replica.ReplicasCommand;
 import io.ringkv.cli.ring.RingDiffCommand;
@@ -59,6 +67,8 @@ import io.ringkv.cli.status.StatusCommand;
 import io.ringkv.cli.status.WaitCommand;
 import io.ringkv.cli.transfer.ExportCommand;
 import io.ringkv.cli.transfer.ImportCommand;
+import io.ringkv.cli.watch.HistoryCommand;
+import io.ringkv.cli.watch.WatchCommand;
 import java.util.List;
 
 /** The commands of this module. */
@@ -74,6 +84,12 @@ final class Commands {
             CountCommand.class,
             MultiGetCommand.class,
             BatchCommand.class,
+            TransactionCommand.class,
+            WatchCommand.class,
+            HistoryCommand.class,
+            TtlCommand.class,
+            LockCommand.class,
+            ElectCommand.class,
             ImportCommand.class,
             ExportCommand.class,
             ShellCommand.class,
@@ -145,6 +161,14 @@ final class Commands {
                 LazyCommand.group("user", "Add, change and list users.", UserCommands::all),
                 LazyCommand.group("role", "Add roles, and grant them rights on key prefixes.", RoleCommands::all),
                 LazyCommand.group("auth", "Enable or disable authentication.", AuthCommands::all),
+                LazyCommand.group(
+                        "lease",
+                        "Grant, renew, revoke and list leases, which delete their keys when they end.",
+                        () -> List.of(
+                                new LeaseGrantCommand(),
+                                new LeaseRenewCommand(),
+                                new LeaseRevokeCommand(),
+                                new LeaseListCommand())),
                 LazyCommand.group("shard", "List the shards.", () -> List.of(new ShardListCommand())),
                 LazyCommand.group(
                         "recover",

@@ -37,7 +37,9 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         }
         RingKvException failure = describe(cause);
         report(failure, jsonWanted(arguments), err);
-        if (arguments.expandedArgs().contains("-v") || arguments.expandedArgs().contains("--verbose")) {
+        if (arguments.expandedArgs().stream()
+                .takeWhile(word -> !word.equals("--"))
+                .anyMatch(word -> word.equals("-v") || word.equals("--verbose"))) {
             StringWriter trace = new StringWriter();
             thrown.printStackTrace(new PrintWriter(trace));
             err.print(TerminalText.escape(trace.toString()));

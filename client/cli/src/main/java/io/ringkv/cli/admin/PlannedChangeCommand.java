@@ -14,7 +14,7 @@ abstract class PlannedChangeCommand extends ChangeCommand {
     private boolean plan;
 
     @Override
-    protected final int run(RingKvClient client, Console console) throws Exception {
+    protected int run(RingKvClient client, Console console) throws Exception {
         return plan ? PlanReport.show(client, console, plan(), request().build(), timeout()) : execute(client, console);
     }
 

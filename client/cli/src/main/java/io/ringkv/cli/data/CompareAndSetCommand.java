@@ -12,9 +12,11 @@ import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -44,6 +46,9 @@ public final class CompareAndSetCommand extends WriteCommand {
 
     @Option(names = "--delete", description = "Delete the key instead of setting it.")
     private boolean delete;
+
+    @Mixin
+    private final ExpiryOptions expiry = new ExpiryOptions();
 
     @ArgGroup(multiplicity = "1")
     private Condition condition = new Condition();
@@ -80,7 +85,10 @@ public final class CompareAndSetCommand extends WriteCommand {
     }
 
     @Override
-    int write(RingKvClient client, Console console) {
+    int write(RingKvClient client, Console console) throws InterruptedException, ExecutionException {
+        if (delete && expiry.given()) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--delete takes neither --ttl nor --lease");
+        }
         Bytes keyBytes = arguments().bytes(key);
         Expectation expectation = condition.expectation(arguments());
         CompareAndSetResult result = delete
@@ -90,7 +98,7 @@ public final class CompareAndSetCommand extends WriteCommand {
                                 keyBytes,
                                 expectation,
                                 arguments().value(value, file, context().in()),
-                                writeOptions());
+                                expiry.addTo(writeOptions(), client));
         if (console.json()) {
             console.document(describe(keyBytes, result));
         } else if (result.applied()) {
@@ -113,7 +121,7 @@ public final class CompareAndSetCommand extends WriteCommand {
 
     private static String refusal(CompareAndSetResult result) {
         ErrorCode code = result.refusal().orElse(ErrorCode.CONDITION_FAILED);
-        String present = result.revision() == 0
+        String present = result.revision() == 0 && result.current().isEmpty()
                 ? "The key does not exist."
                 : "The key is at revision " + result.revision()
                         + result.current()

@@ -5,6 +5,9 @@ import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DeleteResult;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Scan;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -14,6 +17,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
 /** Implements {@code ringkv del KEY...}. */
@@ -21,13 +27,25 @@ import picocli.CommandLine.Parameters;
         name = "del",
         aliases = {"delete", "rm"},
         description = "Delete keys and print how many existed. Exit code 3 if none did.",
-        footer = {"", "Example:", "  ringkv del greeting"})
+        footer = {"", "Examples:", "  ringkv del greeting", "  ringkv del --prefix session/"})
 public final class DeleteCommand extends WriteCommand {
-    @Parameters(arity = "1..*", paramLabel = "KEY", description = "The keys to delete, one at a time (not atomically).")
+    @Parameters(arity = "0..*", paramLabel = "KEY", description = "The keys to delete, one at a time (not atomically).")
     private List<String> keys = List.of();
+
+    @Mixin
+    private final PrefixOption prefix = new PrefixOption();
+
+    @Option(names = "--all", description = "Delete every key of the cluster. An empty prefix needs this option.")
+    private boolean all;
 
     @Override
     int write(RingKvClient client, Console console) {
+        if (prefix.given() || all) {
+            return deletePrefix(client, console);
+        }
+        if (keys.isEmpty()) {
+            throw new ParameterException(spec().commandLine(), "Missing required parameter: 'KEY'");
+        }
         int existed = 0;
         List<Map<String, @Nullable Object>> results = new ArrayList<>();
         // Decode all keys first, so that an invalid one is detected before anything is deleted.
@@ -44,8 +62,7 @@ public final class DeleteCommand extends WriteCommand {
                 console.warn(e.getMessage() + " The " + results.size() + " keys before \"" + keys.get(results.size())
                         + "\" were deleted.");
                 report(console, existed, results);
-                boolean isUnknown = e.family() == ErrorFamily.OUTCOME_UNKNOWN;
-                return (isUnknown ? ExitCode.OUTCOME_UNKNOWN : ExitCode.FAILURE).value();
+                return exitCodeMidway(e);
             }
             existed += result.existed() ? 1 : 0;
             Map<String, @Nullable Object> object = new LinkedHashMap<>();
@@ -58,14 +75,54 @@ public final class DeleteCommand extends WriteCommand {
         return existed > 0 ? 0 : ExitCode.NOT_FOUND.value();
     }
 
-    private static void report(Console console, int existed, List<Map<String, @Nullable Object>> results) {
+    private int deletePrefix(RingKvClient client, Console console) {
+        ScanRequest range = ScanRequest.prefix(checkedPrefix()).withTimeout(timeout());
+        boolean isEmpty;
+        // A failure of this read has changed nothing, so it keeps its own exit code.
+        try (Scan first = client.blocking().scan(range.withKeysOnly(true).withLimit(1))) {
+            isEmpty = !first.hasNext();
+        }
+        long deleted;
+        try {
+            deleted = isEmpty ? 0 : client.blocking().deleteAll(range);
+        } catch (RingKvException e) {
+            console.warn(e.getMessage() + " Some keys may have been deleted. Repeat the command to delete the rest.");
+            return exitCodeMidway(e);
+        }
+        report(console, deleted, List.of());
+        return deleted > 0 ? 0 : ExitCode.NOT_FOUND.value();
+    }
+
+    private Bytes checkedPrefix() {
+        if (keys.size() > 1) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Give either several keys or one prefix");
+        }
+        Bytes bytes = arguments().bytes(prefix.or(keys.isEmpty() ? null : keys.get(0)));
+        if (all && !bytes.isEmpty()) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "--all deletes every key, and takes no key or prefix");
+        }
+        if (!all && bytes.isEmpty()) {
+            throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
+                    .sentence("The prefix is empty, so every key would be deleted")
+                    .advice("If you want that, add --all")
+                    .build();
+        }
+        return bytes;
+    }
+
+    private static int exitCodeMidway(RingKvException failure) {
+        return (failure.family() == ErrorFamily.OUTCOME_UNKNOWN ? ExitCode.OUTCOME_UNKNOWN : ExitCode.FAILURE).value();
+    }
+
+    private static void report(Console console, long existed, List<Map<String, @Nullable Object>> results) {
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.put("deleted", existed);
             document.put("keys", results);
             console.document(document);
         } else {
-            console.line(Integer.toString(existed));
+            console.line(Long.toString(existed));
         }
     }
 }

@@ -7,14 +7,20 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.GetResult;
 import io.ringkv.client.KeyValue;
+import io.ringkv.client.ReadFreshness;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
 import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 
@@ -27,6 +33,7 @@ import picocli.CommandLine.Parameters;
             "Examples:",
             "  ringkv get greeting",
             "  ringkv get --prefix user/",
+            "  ringkv get greeting --revision 17",
             "  ringkv get logo -o raw > logo.png",
             "  ringkv get greeting -o json --consistency stale"
         })
@@ -40,8 +47,19 @@ public final class GetCommand extends ReadCommand {
     @Mixin
     private final KeyListing listing = new KeyListing();
 
+    @Option(
+            names = "--revision",
+            paramLabel = "N",
+            description = "Read the key as it was at this revision of its shard. See ringkv history.")
+    private @Nullable Long revision;
+
     @Override
-    int read(RingKvClient client, Consistency consistency, Console console) {
+    int read(RingKvClient client, Consistency consistency, Console console)
+            throws InterruptedException, ExecutionException {
+        if (prefix.given() && revision != null) {
+            throw new ParameterException(
+                    spec().commandLine(), "--revision needs a single key, because each shard has its own revisions");
+        }
         if (prefix.given()) {
             long printed = listing.print(client, range(prefix.or(key), "", "", consistency), console);
             return printed > 0 ? 0 : ExitCode.NOT_FOUND.value();
@@ -52,14 +70,18 @@ public final class GetCommand extends ReadCommand {
                     key == null ? "Missing required parameter: 'KEY'" : "--limit and --keys-only need --prefix");
         }
         Bytes keyBytes = arguments().bytes(key);
-        GetResult result = client.blocking().get(keyBytes, readOptions(consistency));
+        GetResult result = revision == null
+                ? client.blocking().get(keyBytes, readOptions(consistency))
+                : getAt(client, keyBytes, revision);
         String remark = ReadFlags.remark(result.freshness());
         if (remark != null && !console.json()) {
             console.say(remark);
         }
         KeyValue entry = result.entry()
                 .orElseThrow(() -> new RingKvException(
-                        ErrorCode.KEY_NOT_FOUND, "The key \"" + ByteText.visible(keyBytes) + "\" does not exist"));
+                        ErrorCode.KEY_NOT_FOUND,
+                        "The key \"" + ByteText.visible(keyBytes) + "\" "
+                                + (revision == null ? "does not exist" : "did not exist at revision " + revision)));
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.putAll(describe(entry, true));
@@ -78,5 +100,12 @@ public final class GetCommand extends ReadCommand {
                     + result.freshness().shard());
         }
         return 0;
+    }
+
+    private GetResult getAt(RingKvClient client, Bytes key, long at) throws InterruptedException, ExecutionException {
+        Optional<KeyValue> entry =
+                client.history().withTimeout(timeout()).get(key, at).get();
+        ShardId shard = client.blocking().locate(key).shard().id();
+        return new GetResult(entry, new ReadFreshness(shard, Consistency.LINEARIZABLE, at, OptionalLong.empty()));
     }
 }

@@ -14,12 +14,12 @@ public final class PrefixOption {
             description = "Select the keys with this prefix. Without a value, the argument is the prefix.")
     private @Nullable String prefix;
 
-    boolean given() {
+    public boolean given() {
         return prefix != null;
     }
 
     /** The prefix from the option or from the argument; empty for all keys. */
-    String or(@Nullable String argument) {
+    public String or(@Nullable String argument) {
         if (prefix == null || prefix.isEmpty()) {
             return argument == null ? "" : argument;
         }

@@ -7,8 +7,10 @@ import io.ringkv.client.PutResult;
 import io.ringkv.client.RingKvClient;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -21,6 +23,7 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  ringkv put greeting hello",
+            "  ringkv put session/42 ada --ttl 30s",
             "  ringkv put logo -f logo.png",
             "  echo -n hello | ringkv put greeting -"
         })
@@ -37,11 +40,14 @@ public final class PutCommand extends WriteCommand {
             description = "Read the value from this file, byte for byte.")
     private @Nullable Path file;
 
+    @Mixin
+    private final ExpiryOptions expiry = new ExpiryOptions();
+
     @Override
-    int write(RingKvClient client, Console console) {
+    int write(RingKvClient client, Console console) throws InterruptedException, ExecutionException {
         Bytes keyBytes = arguments().bytes(key);
         Bytes valueBytes = arguments().value(value, file, context().in());
-        PutResult result = client.blocking().put(keyBytes, valueBytes, writeOptions());
+        PutResult result = client.blocking().put(keyBytes, valueBytes, expiry.addTo(writeOptions(), client));
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             ByteText.putKey(document, keyBytes);

@@ -23,6 +23,7 @@ public final class Connection implements AutoCloseable {
     private final Optional<Credentials> credentials;
     private volatile String endpoints;
     private volatile @Nullable RingKvClient client;
+    private volatile @Nullable TransactionClient transaction;
 
     /**
      * Takes over a client, which this object then closes.
@@ -78,6 +79,24 @@ public final class Connection implements AutoCloseable {
                     .build();
         }
         return current;
+    }
+
+    /** The open transaction, or null. */
+    @Nullable
+    TransactionClient transaction() {
+        return transaction;
+    }
+
+    void begin() {
+        transaction = new TransactionClient(client(), timeout);
+    }
+
+    /** Forgets the open transaction and returns it, or null if there is none. */
+    @Nullable
+    TransactionClient endTransaction() {
+        TransactionClient ended = transaction;
+        transaction = null;
+        return ended;
     }
 
     /** Switches to other endpoints once one of them has answered. If none does, nothing changes. */

@@ -39,6 +39,9 @@ final class Interpreter {
     /** These keep no state between runs, which saves a long script from building the commands for each line. */
     private static final Set<String> REUSABLE = Set.of("put", "get", "del", "incr");
 
+    /** These may run between {@code begin} and {@code commit}. */
+    private static final Set<String> IN_TRANSACTION = Set.of("get", "mget", "put", "del", "cas", "incr", "help");
+
     private final CliContext context;
     private final Connection connection;
     private final List<String> defaults;
@@ -99,6 +102,9 @@ final class Interpreter {
                     .advice("Run it in another terminal, or type help " + name)
                     .build();
         }
+        if (connection.transaction() != null && !name.isEmpty()) {
+            checkFitsTransaction(call);
+        }
         List<String> words = new ArrayList<>(call.path());
         for (String option : defaults) {
             if (!name.isEmpty() && call.spec().optionsMap().containsKey(option.split("=", 2)[0])) {
@@ -115,6 +121,18 @@ final class Interpreter {
             if (!REUSABLE.contains(call.spec().name())) {
                 forgetCommands();
             }
+        }
+    }
+
+    private static void checkFitsTransaction(Call call) {
+        if (!IN_TRANSACTION.contains(call.spec().name())) {
+            throw TransactionClient.refusal(String.join(" ", call.path()));
+        }
+        // The command would save its session token before the commit.
+        if (call.arguments().stream()
+                .takeWhile(word -> !word.equals("--"))
+                .anyMatch(word -> word.matches("--session(=.*)?"))) {
+            throw TransactionClient.refusal("--session");
         }
     }
 
@@ -176,11 +194,15 @@ final class Interpreter {
 
     /** A command gets its own client if it names another cluster or user, or wants several, as benchmarks do. */
     private RingKvClient client(ClientOptions options) {
+        TransactionClient transaction = connection.transaction();
         if (Connection.endpointsOf(options).equals(connection.endpoints())
                 && options.tls().equals(connection.tls())
                 && options.credentials().equals(connection.credentials())
                 && options.eventLoops().isEmpty()) {
-            return connection.client();
+            return transaction == null ? connection.client() : transaction;
+        }
+        if (transaction != null) {
+            throw TransactionClient.refusal("A command with other endpoints");
         }
         RingKvClient other = context.connector().apply(options);
         otherClients.add(other);

@@ -84,7 +84,7 @@ final class Prompt {
         terminal.handle(Terminal.Signal.INT, signal -> endOrInterrupt.countDown());
         while (!interpreter.hasQuit()) {
             try {
-                run(reader.readLine(connection.isOpen() ? "ringkv> " : "ringkv (not connected)> "));
+                run(reader.readLine(text()));
             } catch (UserInterruptException lineDiscarded) {
                 // JLine ends the read by interrupting this thread.
                 boolean unused = Thread.interrupted();
@@ -92,6 +92,13 @@ final class Prompt {
                 return;
             }
         }
+    }
+
+    private String text() {
+        if (connection.transaction() != null) {
+            return "ringkv (transaction)> ";
+        }
+        return connection.isOpen() ? "ringkv> " : "ringkv (not connected)> ";
     }
 
     /** Runs the line on another thread, because not every wait can be interrupted, such as one for a named pipe. */

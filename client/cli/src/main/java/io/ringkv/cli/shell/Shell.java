@@ -3,10 +3,12 @@ package io.ringkv.cli.shell;
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Console;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -33,7 +35,7 @@ public final class Shell {
 
     /** Runs commands until one fails, and returns its exit code. They may read standard input. */
     public int run(String commands, Syntax syntax) {
-        return new Interpreter(context, connection, defaults, true).run(commands, syntax);
+        return endScript(new Interpreter(context, connection, defaults, true).run(commands, syntax));
     }
 
     /**
@@ -43,7 +45,7 @@ public final class Shell {
      */
     public int runInput(Console console, Syntax syntax) throws IOException, InterruptedException {
         if (!context.inTerminal() || !context.outTerminal()) {
-            return runScript(console, syntax);
+            return endScript(runScript(console, syntax));
         }
         try (Terminal terminal = TerminalBuilder.builder()
                 .system(true)
@@ -51,8 +53,24 @@ public final class Shell {
                 .build()) {
             console.say("Using " + connection.endpoints() + ". Type help for the commands, and quit to leave.");
             prompt(terminal).run();
+            dropTransaction();
             return 0;
         }
+    }
+
+    /** A script that forgets to commit must not look as if it had written. */
+    private int endScript(int exitCode) {
+        return dropTransaction() && exitCode == 0 ? ExitCode.USAGE.value() : exitCode;
+    }
+
+    /** Returns whether one was open. */
+    private boolean dropTransaction() {
+        if (connection.endTransaction() == null) {
+            return false;
+        }
+        new PrintStream(context.err(), true, StandardCharsets.UTF_8)
+                .println("The open transaction was dropped without a commit. None of its writes were applied.");
+        return true;
     }
 
     Prompt prompt(Terminal terminal) {

@@ -21,9 +21,22 @@ import org.slf4j.LoggerFactory;
 
 /** The commands that exist only in the shell. Used by one thread at a time. */
 final class ShellWords {
-    static final List<String> NAMES =
-            List.of("connect", "disconnect", "remove", "add", "print", "logLevel", "loglevel", "quit", "exit");
+    static final List<String> NAMES = List.of(
+            "connect",
+            "disconnect",
+            "remove",
+            "add",
+            "print",
+            "logLevel",
+            "loglevel",
+            "quit",
+            "exit",
+            "begin",
+            "commit",
+            "abort");
     static final List<String> LOG_LEVELS = List.of("ALL", "TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL", "OFF");
+
+    private static final List<String> NOT_IN_TRANSACTION = List.of("begin", "connect", "disconnect", "add");
 
     private static final String HELP = """
             In the shell:
@@ -31,6 +44,8 @@ final class ShellWords {
               disconnect               Close the connection.
               put KEY VALUE            The value is the rest of the line, as typed.
               remove KEY               Delete a key.
+              begin                    Start a transaction.
+              commit, abort            Apply its writes atomically, or discard them.
               print                    Show the state of the cluster.
               remove server HOST PORT  Move all data off a server. It keeps running.
               add server HOST PORT     Let a running server hold data (again).
@@ -62,7 +77,11 @@ final class ShellWords {
     /** Runs a command that begins with one of {@link #NAMES}, and returns its exit code. */
     int run(List<String> words) {
         List<String> arguments = words.subList(1, words.size());
+        if (connection.transaction() != null && NOT_IN_TRANSACTION.contains(words.get(0))) {
+            throw TransactionClient.refusal(words.get(0));
+        }
         switch (words.get(0)) {
+            case "begin", "commit", "abort" -> transaction(words.get(0), arguments);
             case "connect" -> {
                 connection.connect(
                         arguments.isEmpty() ? connection.endpoints() : address(arguments, "connect HOST PORT"));
@@ -87,6 +106,27 @@ final class ShellWords {
             default -> interpreter.quit();
         }
         return 0;
+    }
+
+    private void transaction(String word, List<String> arguments) {
+        if (!arguments.isEmpty()) {
+            throw usage(word);
+        }
+        if (word.equals("begin")) {
+            connection.begin();
+            return;
+        }
+        TransactionClient transaction = connection.endTransaction();
+        if (transaction == null) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence("No transaction is open")
+                    .advice("Type begin to start one")
+                    .build();
+        }
+        if (word.equals("commit")) {
+            transaction.commit();
+        }
+        interpreter.say(word.equals("commit") ? "Committed." : "Aborted. Nothing was written.");
     }
 
     private void logLevel(List<String> arguments) {

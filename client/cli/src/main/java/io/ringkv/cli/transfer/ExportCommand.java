@@ -19,7 +19,7 @@ import picocli.CommandLine.Mixin;
             "Export all keys and values in key order, as JSON lines, JSON, TSV or CSV that 'ringkv import' can read.",
             "Prints the number of records and an order-independent digest (to standard error if the"
                     + " data goes to standard output). The export is not a snapshot: a key that changes "
-                    + "meanwhile may appear with its old or new value."
+                    + "meanwhile may appear with its old or new value. TTLs and leases are not exported."
         },
         footer = {
             "",

@@ -7,9 +7,12 @@ import io.ringkv.cli.CliContext;
 import io.ringkv.cli.MemoryClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.RingKvClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -133,6 +136,20 @@ final class PromptTest {
         assertThat(value("k")).isEqualTo("from a file");
     }
 
+    /** A transaction that is aborted sends nothing, so the server need not answer. */
+    @Test
+    void showsAnOpenTransactionWhichOutlastsARefusedCommand() throws Exception {
+        try (ServerSocket silent = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
+                RingKvClient real = RingKvClient.connect(ClientOptions.of("localhost:" + silent.getLocalPort()));
+                Session session = new Session(real)) {
+            session.type("begin\r", "ringkv (transaction)>");
+            session.type("status\r", "status cannot be part of a transaction");
+            session.type("", "ringkv (transaction)>");
+            session.type("abort\r", "Nothing was written");
+            session.type("", "ringkv>");
+        }
+    }
+
     private String value(String key) {
         return client.blocking().get(key).entry().orElseThrow().value().asUtf8().orElseThrow();
     }
@@ -173,6 +190,10 @@ final class PromptTest {
         private int seen;
 
         Session() throws IOException {
+            this(PromptTest.this.client);
+        }
+
+        Session(RingKvClient client) throws IOException {
             CliContext context = new CliContext(
                     InputStream.nullInputStream(),
                     screen,

@@ -1,0 +1,63 @@
+package io.ringkv.cli.data;
+
+import io.ringkv.cli.Console;
+import io.ringkv.client.Batch;
+import io.ringkv.client.BatchResult;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ExitCode;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Parameters;
+
+/** Base class of commands that apply a list of operations atomically. */
+abstract class OperationsCommand extends WriteCommand {
+    @Parameters(arity = "0..*", paramLabel = "OPERATION", description = "The operations, in order.")
+    private List<String> operations = List.of();
+
+    /** The operations of the arguments, or else of standard input. */
+    final Batch.Builder operations() throws IOException {
+        Batch.Builder batch = Batch.builder();
+        for (String line : operations.isEmpty() ? standardInput() : operations) {
+            BatchLine.addTo(batch, arguments(), line);
+        }
+        return batch;
+    }
+
+    /**
+     * Prints the result and returns the exit code.
+     *
+     * @param oneShard whether the result's shard and revision hold for all operations
+     */
+    static int report(BatchResult result, int size, boolean oneShard, Console console) {
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put("applied", result.applied());
+            if (oneShard) {
+                document.put("shard", result.shard().value());
+                document.put("revision", result.revision());
+            }
+            result.refusal().ifPresent(code -> document.put("refusal", code.name()));
+            result.failedIndex().ifPresent(index -> document.put("failedIndex", index));
+            console.document(document);
+        } else if (result.applied()) {
+            console.line("OK  " + size + " operations" + (oneShard ? ", revision " + result.revision() : ""));
+        } else {
+            ErrorCode code = result.refusal().orElse(ErrorCode.CONDITION_FAILED);
+            console.warn(code.name() + ": Operation " + (result.failedIndex().orElse(0) + 1) + " of " + size
+                    + " was refused, so nothing was changed. " + code.meaning() + " " + code.advice());
+        }
+        return result.applied() ? 0 : ExitCode.CONDITION_FAILED.value();
+    }
+
+    private List<String> standardInput() throws IOException {
+        try (BufferedReader lines =
+                new BufferedReader(new InputStreamReader(context().in(), StandardCharsets.UTF_8))) {
+            return lines.lines().toList();
+        }
+    }
+}

@@ -1,0 +1,67 @@
+package io.ringkv.cli.data;
+
+import io.ringkv.cli.Console;
+import io.ringkv.client.Batch;
+import io.ringkv.client.BatchResult;
+import io.ringkv.client.FencingToken;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** Implements {@code ringkv txn OPERATION...}. */
+@Command(
+        name = "txn",
+        description = {
+            "Apply several operations to any shards atomically. Exit code 4 if one of them is refused.",
+            "Each argument is one operation. Without arguments, each line of standard input is one:",
+            "  put KEY VALUE",
+            "  del KEY",
+            "  incr KEY [DELTA]",
+            "  cas KEY NEW --expect OLD | --expect-revision N | --if-absent",
+            "  cad KEY --expect OLD | --expect-revision N      (compare and delete)",
+            "To read inside a transaction, use begin and commit in ringkv shell."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv txn 'put a 1' 'put b 2'",
+            "  ringkv txn 'cas ann 90 --expect 100' 'incr bob 10'",
+            "  ringkv txn --lock job --token \"$RINGKV_LOCK_TOKEN\" 'put result 42'"
+        })
+public final class TransactionCommand extends OperationsCommand {
+    @ArgGroup(exclusive = false)
+    private @Nullable Guard guard;
+
+    /** Both or neither. */
+    private static final class Guard {
+        @Option(
+                names = "--lock",
+                required = true,
+                paramLabel = "NAME",
+                description = "Apply the operations only if --token still holds this lock.")
+        private String lock = "";
+
+        @Option(names = "--token", required = true, paramLabel = "N", description = "The fencing token of --lock.")
+        private long token;
+    }
+
+    @Override
+    int write(RingKvClient client, Console console) throws IOException {
+        // A lock that nobody holds would match the token 0.
+        if (guard != null && guard.token < 1) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "--token " + guard.token + " is invalid: fencing tokens start at 1");
+        }
+        Batch batch = operations().buildForTransaction();
+        BatchResult result = guard == null
+                ? client.blocking().transact(batch, writeOptions())
+                : client.blocking()
+                        .transact(batch, new FencingToken(arguments().bytes(guard.lock), guard.token), writeOptions());
+        return report(result, batch.keys().size(), false, console);
+    }
+}

@@ -1,0 +1,2 @@
+/** Commands for keys that expire, and for leases, locks and elections. */
+package io.ringkv.cli.lease;
