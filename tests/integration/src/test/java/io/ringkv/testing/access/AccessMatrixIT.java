@@ -155,6 +155,16 @@ final class AccessMatrixIT {
             WRITER cas: app/k v --if-absent
             WRITER incr: app/n
             WRITER batch: del\tapp/k
+            WRITER txn: del\tapp/k
+            WRITER lock: app/lock --ttl 1h -- true
+            READER elect: app/taken v --max-wait 0
+            READER watch: app/k --from-revision 999999
+            READER history: app/k
+            READER ttl: app/k
+            USER lease grant:
+            USER lease list:
+            ADMIN lease renew: 30313233343536373839616263646566
+            ADMIN lease revoke: 30313233343536373839616263646566
             WRITER import: DIR/records.tsv
             ADMIN apply: DIR/plan.json
             ADMIN compact: --server s1
@@ -248,6 +258,8 @@ final class AccessMatrixIT {
                 Who.MEMBER,
                 Credentials.header(
                         Objects.requireNonNull(cluster.server("s1").access().memberAuthorization())));
+        // A candidate that wins would never exit.
+        cluster.client().blocking().put("app/taken", "v");
         Files.writeString(directory.resolve("records.tsv"), "app/k\tv\n");
         Files.writeString(
                 directory.resolve("plan.json"),
