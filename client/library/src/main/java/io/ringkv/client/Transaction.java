@@ -133,7 +133,7 @@ public final class Transaction {
     public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key) {
         // Every change of the expiry changes the key's revision, which is read first and checked last.
         return getMetadata(List.of(key))
-                .thenCompose(read -> new Leases(calls).expiryOf(key, timeout))
+                .thenCompose(read -> new Leases(calls, timeout).expiryOf(key, timeout))
                 .whenComplete((expiry, failure) -> countReply());
     }
 
