@@ -137,8 +137,8 @@ final class LabIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"watch", "lock"})
-    void watchesAndLocksAreRightAndCanBeJudgedAgain(String workload) {
+    @ValueSource(strings = {"watch", "lock", "bank", "append"})
+    void watchesLocksAndTransactionsAreRightAndCanBeJudgedAgain(String workload) {
         Path run = directory.resolve(workload);
         String flags = "lab run --time 5s --timeout 30s --workload " + workload + " --endpoints " + cluster.endpoints();
 
@@ -152,6 +152,30 @@ final class LabIT {
                     .as("%s%s", out, err)
                     .isZero();
         }
+    }
+
+    @Tag("soak")
+    @ParameterizedTest
+    @ValueSource(strings = {"bank", "append"})
+    void aRunOfTransactionsCanBeCheckedReportedAndReplayed(String workload) throws IOException {
+        Path run = directory.resolve("run");
+        String again = directory.resolve("again").toString();
+        String options = "lab run --workload " + workload + " --time 5s --callers 4 --timeout 30s --endpoints "
+                + cluster.endpoints() + " --out";
+
+        int code = ringkv(Stream.concat(Stream.of(options.split(" ", -1)), Stream.of(run.toString()))
+                .toArray(String[]::new));
+
+        assertThat(code).as("%s%s", out, err).isZero();
+        Files.delete(run.resolve("report.html"));
+        assertThat(List.of(
+                        ringkv("lab", "check", run.resolve("history.edn").toString()),
+                        ringkv("lab", "check", run.resolve("history.jsonl").toString()),
+                        ringkv("lab", "report", run.toString()),
+                        ringkv("lab", "replay", run.toString(), "--out", again)))
+                .as("%s%s", out, err)
+                .containsOnly(0);
+        assertThat(run.resolve("report.html")).content().contains("\"subject\":\"" + workload + "\"");
     }
 
     @Test

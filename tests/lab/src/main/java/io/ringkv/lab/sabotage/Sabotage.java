@@ -1,5 +1,7 @@
 package io.ringkv.lab.sabotage;
 
+import static io.ringkv.lab.workload.WorkloadKind.APPEND;
+import static io.ringkv.lab.workload.WorkloadKind.BANK;
 import static io.ringkv.lab.workload.WorkloadKind.BATCH;
 import static io.ringkv.lab.workload.WorkloadKind.COUNTER;
 import static io.ringkv.lab.workload.WorkloadKind.LOCK;
@@ -119,7 +121,7 @@ public enum Sabotage {
     SKIPPED_PAGE("a scan skips the second page of a shard", runs(SCAN, "none", 10)) {
         @Override
         public ServerParts server(String label) {
-            return ForwardingEngines.server(WrongReads::withoutSecondPage);
+            return ForwardingReader.server(WrongReads::withoutSecondPage);
         }
     },
     /** Deleted keys reappear. */
@@ -228,6 +230,77 @@ public enum Sabotage {
         @Override
         public ServerParts server(String label) {
             return ForwardingEngines.server(WrongLocks::withVersionAsToken);
+        }
+    },
+    /** Write skew. */
+    UNLOCKED_READS(
+            "a transaction validates its reads without locking them",
+            runs(APPEND, "none", 20).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.readingServer(WrongIsolation::withUnlockedReads);
+        }
+    },
+    /** Gets miss acknowledged commits. */
+    GET_PAST_LOCK(
+            "a get does not wait for a locked key", runs(APPEND, "none", 15).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongIsolation::withGetsPastLocks);
+        }
+    },
+    /** Multi-gets see half a transaction. */
+    MULTI_GET_PAST_LOCK(
+            "a multi-get does not wait for locked keys",
+            runs(APPEND, "none", 15).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongIsolation::withMultiGetsPastLocks);
+        }
+    },
+    /** Scans miss acknowledged commits. */
+    SCAN_PAST_LOCK(
+            "a scan does not wait for locked keys", runs(APPEND, "none", 20).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongIsolation::withScansPastLocks);
+        }
+    },
+    /** A resent TXN commits without its parts. */
+    TXN_IN_ANY_SESSION(
+            "the home accepts a TXN under another sequence number than its parts name", runs(BANK, "none", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.server(WrongCommits::withAnySession);
+        }
+    },
+    /** No commit records. */
+    EARLY_FORGET("the home forgets a transaction before its parts are committed", runs(BANK, "none", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.server(WrongCommits::withEarlyForget);
+        }
+    },
+    /** A part is committed twice. */
+    ANY_PREPARE_ID("COMMIT also commits the part that a late copy of PREPARE has made", runs(BANK, "none", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.readingServer(WrongCommits::withAnyPrepareId);
+        }
+    },
+    /** A late TXN commits after its parts were aborted. */
+    DECIDE_AS_READ("the home answers \"abort\" without refusing the TXN from then on", runs(BANK, "none", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.readingServer(WrongCommits::withDecideAsRead);
+        }
+    },
+    /** A client that decides by itself. */
+    ABORT_IN_DOUBT(
+            "a client aborts the parts of a transaction whose outcome it does not know", runs(BANK, "none", 30)) {
+        @Override
+        public RingKvClient client(RingKvClient client) {
+            return WrongCommits.abortingInDoubt(client);
         }
     },
     /** Late instructions change voters. */

@@ -1,25 +1,17 @@
 package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
-import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.engine.ShardView;
-import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.replica.ShardReplica;
-import io.ringkv.server.shard.ShardMeta;
-import io.ringkv.server.shard.ShardSummary;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -96,68 +88,20 @@ final class WrongReads {
     }
 
     /** A scan that has more than one page on a shard leaves out the second. */
-    static ShardEngine withoutSecondPage(ShardEngine real) {
-        ShardReader reader = new PageSkipper(real.reader());
-        return new ForwardingEngine(real) {
+    static ShardReader withoutSecondPage(ShardReader real) {
+        return new ForwardingReader(real) {
             @Override
-            public ShardReader reader() {
-                return reader;
+            @SuppressWarnings("NullAway") // the last page has no next; NullAway does not see that in a class file
+            public ScanPage scan(ScanRange range) {
+                ScanPage page = real.scan(range);
+                byte[] next = page.next();
+                if (next == null) {
+                    return page;
+                }
+                ScanPage skipped =
+                        real.scan(new ScanRange(next, range.end(), range.limit(), range.byteLimit(), range.keysOnly()));
+                return new ScanPage(page.records(), skipped.next(), page.revision());
             }
         };
-    }
-
-    private record PageSkipper(ShardReader real) implements ShardReader {
-        @Override
-        @SuppressWarnings("NullAway") // the last page has no next; NullAway does not see that in a class file
-        public ScanPage scan(ScanRange range) {
-            ScanPage page = real.scan(range);
-            byte[] next = page.next();
-            if (next == null) {
-                return page;
-            }
-            ScanPage skipped =
-                    real.scan(new ScanRange(next, range.end(), range.limit(), range.byteLimit(), range.keysOnly()));
-            return new ScanPage(page.records(), skipped.next(), page.revision());
-        }
-
-        @Override
-        public @Nullable StoredRecord get(byte[] key) {
-            return real.get(key);
-        }
-
-        @Override
-        public @Nullable List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) {
-            return real.multiGet(keys, byteLimit);
-        }
-
-        @Override
-        public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
-            return real.multiGetFromHeap(keys, byteLimit);
-        }
-
-        @Override
-        public @Nullable ShardMeta meta() {
-            return real.meta();
-        }
-
-        @Override
-        public @Nullable ClientId sessionOwner(long session) {
-            return real.sessionOwner(session);
-        }
-
-        @Override
-        public ShardSummary summary() {
-            return real.summary();
-        }
-
-        @Override
-        public <T> T query(Function<ShardView, T> query) {
-            return real.query(query);
-        }
-
-        @Override
-        public long appliedIndex() {
-            return real.appliedIndex();
-        }
     }
 }

@@ -68,8 +68,22 @@ public enum WorkloadKind {
             return new LockWorkload(space, keys, callers);
         }
     },
-    /** All of them. */
-    MIXED("all workloads except commands at the same time") {
+    /** Bank transfers. */
+    BANK("transfers between accounts on any shards, some by failing clients: detects partly applied transactions") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new BankWorkload(space, keys, callers);
+        }
+    },
+    /** Appends to lists. */
+    APPEND("transactions and plain operations on lists: detects violations of strict serializability") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new AppendWorkload(space, groups);
+        }
+    },
+    /** The workloads that need no more than feature level 1. */
+    MIXED("register, set, counter, batch and scan at the same time") {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             List<String> counters =

@@ -1,0 +1,236 @@
+package io.ringkv.lab.workload;
+
+import io.ringkv.client.Batch;
+import io.ringkv.client.BlockingTransaction;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.Expectation;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.Scan;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.testing.lab.history.Datum;
+import io.ringkv.testing.lab.history.Function;
+import io.ringkv.testing.lab.history.MicroOperation;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A workload that reads lists and appends unique elements to them, in transactions and with plain operations. Both are
+ * recorded as transactions, because they must fit into one serial order.
+ *
+ * <p>The lists come in groups that lie on one shard, so that a multi-get and a batch of a group are atomic. Every
+ * read records a whole list, so a group is replaced by a new generation after a few appends.
+ */
+final class AppendWorkload implements Workload {
+    private static final int LISTS_PER_GROUP = 3;
+    private static final int APPENDS_PER_GENERATION = 32;
+    private static final int MAX_STEPS = 4;
+
+    private final KeySpace space;
+    private final List<String> groups;
+    private final AtomicIntegerArray appends;
+
+    /** One object per element keeps the history small. */
+    private final Map<String, Datum> elements = new ConcurrentHashMap<>();
+
+    AppendWorkload(KeySpace space, List<String> groups) {
+        this.space = space;
+        this.groups = List.copyOf(groups);
+        this.appends = new AtomicIntegerArray(groups.size());
+    }
+
+    @Override
+    public Operator operator(int number, SplittableRandom random) {
+        Deque<MicroOperation> appended = new ArrayDeque<>();
+        return () -> {
+            MicroOperation last = appended.poll();
+            if (last != null) {
+                // A commit is acknowledged while its other shards may still hold the old values.
+                return anyRead(new MicroOperation(false, last.key(), Datum.nothing()), random);
+            }
+            int group = anyGroup(random);
+            int list = random.nextInt(LISTS_PER_GROUP);
+            int choice = random.nextInt(100);
+            if (choice < 60) {
+                List<MicroOperation> steps = Stream.generate(() -> anyStep(random))
+                        .limit(1L + random.nextInt(MAX_STEPS))
+                        .toList();
+                steps.stream().filter(MicroOperation::isAppend).limit(1).forEach(appended::add);
+                return transaction(steps);
+            }
+            if (choice < 80) {
+                return anyRead(read(group, generation(group), list), random);
+            }
+            return compareAndSet(
+                    choice < 95
+                            ? List.of(append(group, list))
+                            : List.of(append(group, list), append(group, (list + 1) % LISTS_PER_GROUP)));
+        };
+    }
+
+    private Call anyRead(MicroOperation read, SplittableRandom random) {
+        int choice = random.nextInt(3);
+        return choice == 0 ? get(read) : choice == 1 ? scan(read) : multiGet(read);
+    }
+
+    @Override
+    public List<Call> lastCalls() {
+        List<Call> calls = new ArrayList<>();
+        for (int group = 0; group < groups.size(); group++) {
+            for (int generation = 0; generation <= generation(group); generation++) {
+                calls.add(multiGet(read(group, generation, 0)));
+            }
+        }
+        return calls;
+    }
+
+    /** Prefers the first groups, because anomalies need transactions that meet. */
+    private int anyGroup(SplittableRandom random) {
+        return random.nextInt(1 + random.nextInt(groups.size()));
+    }
+
+    private int generation(int group) {
+        return appends.get(group) / APPENDS_PER_GENERATION;
+    }
+
+    private MicroOperation anyStep(SplittableRandom random) {
+        int group = anyGroup(random);
+        int list = random.nextInt(LISTS_PER_GROUP);
+        return random.nextBoolean() ? append(group, list) : read(group, generation(group), list);
+    }
+
+    private MicroOperation read(int group, int generation, int list) {
+        return new MicroOperation(false, groups.get(group) + "." + generation + "/" + list, Datum.nothing());
+    }
+
+    private MicroOperation append(int group, int list) {
+        int count = appends.getAndIncrement(group);
+        String name = read(group, count / APPENDS_PER_GENERATION, list).key();
+        return new MicroOperation(true, name, Datum.of(1 + count % APPENDS_PER_GENERATION));
+    }
+
+    private Bytes key(MicroOperation step) {
+        String[] groupAndList = step.key().split("/", -1);
+        return space.member(groupAndList[0], Integer.parseInt(groupAndList[1]));
+    }
+
+    private Call transaction(List<MicroOperation> steps) {
+        return call(
+                steps,
+                access -> answer(access.blocking()
+                        .transact(
+                                transaction -> steps.stream()
+                                        .map(step -> perform(step, transaction))
+                                        .toList(),
+                                access.write())));
+    }
+
+    private MicroOperation perform(MicroOperation step, BlockingTransaction transaction) {
+        Optional<Bytes> list = transaction.get(key(step));
+        if (!step.isAppend()) {
+            return found(step, list);
+        }
+        transaction.put(key(step), extended(list, step));
+        return step;
+    }
+
+    private Call get(MicroOperation step) {
+        return call(List.of(step), access -> {
+            Optional<KeyValue> entry =
+                    access.blocking().get(key(step), access.read()).entry();
+            return answer(List.of(found(step, entry.map(KeyValue::value))));
+        });
+    }
+
+    /** Reads all lists in the group of this one. */
+    private Call multiGet(MicroOperation step) {
+        String group = step.key().substring(0, step.key().indexOf('/') + 1);
+        List<MicroOperation> steps = IntStream.range(0, LISTS_PER_GROUP)
+                .mapToObj(list -> new MicroOperation(false, group + list, Datum.nothing()))
+                .toList();
+        return call(steps, access -> answer(steps, entries(steps, access)));
+    }
+
+    /** A scan ends its page before a locked key, so it is atomic only per key, and only one list is recorded. */
+    private Call scan(MicroOperation step) {
+        String key = key(step).toUtf8();
+        ScanRequest group = ScanRequest.prefix(key.substring(0, key.lastIndexOf('/') + 1));
+        return call(List.of(step), access -> {
+            Map<Bytes, KeyValue> entries = new HashMap<>();
+            try (Scan scan = access.blocking().scan(group.withTimeout(access.timeout()))) {
+                scan.forEachRemaining(entry -> entries.put(entry.key(), entry));
+            }
+            return answer(List.of(step), entries);
+        });
+    }
+
+    /** Appends to different lists of one shard, unless one of them changes after it was read. */
+    private Call compareAndSet(List<MicroOperation> steps) {
+        return call(steps, access -> {
+            Map<Bytes, KeyValue> entries = entries(steps, access);
+            Batch.Builder batch = Batch.builder();
+            for (MicroOperation step : steps) {
+                Optional<KeyValue> entry = Optional.ofNullable(entries.get(key(step)));
+                Expectation unchanged = entry.map(read -> Expectation.revision(read.modRevision()))
+                        .orElse(Expectation.absent());
+                Bytes list = extended(entry.map(KeyValue::value), step);
+                if (steps.size() == 1) {
+                    return applied(
+                            access.blocking()
+                                    .compareAndSet(key(step), unchanged, list, access.write())
+                                    .applied(),
+                            steps);
+                }
+                batch.compareAndSet(key(step), unchanged, list);
+            }
+            return applied(
+                    access.blocking().batch(batch.build(), access.write()).applied(), steps);
+        });
+    }
+
+    private Map<Bytes, KeyValue> entries(List<MicroOperation> steps, Access access) {
+        return access.blocking()
+                .multiGet(steps.stream().map(this::key).toList(), access.read())
+                .entries();
+    }
+
+    private static Bytes extended(Optional<Bytes> list, MicroOperation append) {
+        return Bytes.utf8(list.map(stored -> stored.toUtf8() + " ").orElse("") + append.value());
+    }
+
+    private MicroOperation found(MicroOperation read, Optional<Bytes> list) {
+        Datum value = list.map(stored -> Datum.of(Stream.of(stored.toUtf8().split(" ", -1))
+                        .map(element -> elements.computeIfAbsent(element, Datum.Text::new))
+                        .toList()))
+                .orElse(Datum.nothing());
+        return new MicroOperation(false, read.key(), value);
+    }
+
+    private Answer answer(List<MicroOperation> reads, Map<Bytes, KeyValue> entries) {
+        return answer(reads.stream()
+                .map(read ->
+                        found(read, Optional.ofNullable(entries.get(key(read))).map(KeyValue::value)))
+                .toList());
+    }
+
+    private static Answer answer(List<MicroOperation> steps) {
+        return Answer.of(MicroOperation.toDatum(steps));
+    }
+
+    private static Answer applied(boolean applied, List<MicroOperation> steps) {
+        return applied ? answer(steps) : Answer.refusedUnseen();
+    }
+
+    private static Call call(List<MicroOperation> steps, Call.Action action) {
+        return new Call(Function.TXN, "", MicroOperation.toDatum(steps), action);
+    }
+}

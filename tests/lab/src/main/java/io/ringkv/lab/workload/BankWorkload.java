@@ -1,0 +1,208 @@
+package io.ringkv.lab.workload;
+
+import io.ringkv.client.Batch;
+import io.ringkv.client.BlockingTransaction;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.Expectation;
+import io.ringkv.client.KeyValue;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.testing.lab.history.Datum;
+import io.ringkv.testing.lab.history.Function;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * A workload that moves money between accounts and reads all accounts of a bank at once. The key of an empty account is
+ * deleted, so transactions also depend on keys that are absent.
+ *
+ * <p>Every fourth caller commits as a failing client would ({@link UnreliableCommit}). Its locks stay for a second, so it
+ * has a bank of its own.
+ */
+final class BankWorkload implements Workload {
+    private static final int KEYS_PER_BANK = 5;
+    private static final int ACCOUNTS_PER_KEY = 2;
+    private static final long OPENING_BALANCE = 5;
+    private static final int CALLERS_PER_UNRELIABLE = 4;
+    private static final long SLOW_READ_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+    /** @param opening the first balance of each account */
+    private record Bank(String name, List<Bytes> accounts, List<Long> opening) {}
+
+    private record Transfer(Bytes source, Bytes target, long amount) {}
+
+    private final List<Bank> shared = new ArrayList<>();
+    private final List<Bank> unreliable = new ArrayList<>();
+
+    /** @param keys names that lie on all shards; the accounts lie with them */
+    BankWorkload(KeySpace space, List<String> keys, int callers) {
+        for (int first = 0; first + 1 < keys.size(); first += KEYS_PER_BANK) {
+            List<String> own = keys.subList(first, Math.min(keys.size(), first + KEYS_PER_BANK));
+            shared.add(bank(space, "b" + first, own));
+            // A single coin deletes and creates its two accounts with every transfer.
+            shared.add(bank(space, "coin" + first, own, List.of(1L, 0L)));
+        }
+        for (int i = 0; i < callers / CALLERS_PER_UNRELIABLE; i++) {
+            unreliable.add(bank(space, "u" + i, keys.subList(0, Math.min(keys.size(), KEYS_PER_BANK))));
+        }
+    }
+
+    private static Bank bank(KeySpace space, String name, List<String> keys) {
+        return bank(space, name, keys, Collections.nCopies(ACCOUNTS_PER_KEY * keys.size(), OPENING_BALANCE));
+    }
+
+    private static Bank bank(KeySpace space, String name, List<String> keys, List<Long> opening) {
+        List<Bytes> accounts = IntStream.range(0, opening.size())
+                .mapToObj(i -> space.key(keys.get(i % keys.size()) + "." + name + "/" + i))
+                .toList();
+        return new Bank(name, accounts, opening);
+    }
+
+    private Stream<Bank> banks() {
+        return Stream.concat(shared.stream(), unreliable.stream());
+    }
+
+    @Override
+    public List<Call> firstCalls() {
+        return banks().map(BankWorkload::open).toList();
+    }
+
+    @Override
+    public Operator operator(int number, SplittableRandom random) {
+        boolean isUnreliable = number % CALLERS_PER_UNRELIABLE == CALLERS_PER_UNRELIABLE - 1;
+        return () -> {
+            Bank bank = isUnreliable
+                    ? unreliable.get(number / CALLERS_PER_UNRELIABLE)
+                    : shared.get(random.nextInt(shared.size()));
+            int choice = random.nextInt(10);
+            return choice < 3 ? balances(bank, choice == 0) : anyTransfer(bank, isUnreliable, random);
+        };
+    }
+
+    @Override
+    public List<Call> lastCalls() {
+        return banks().map(bank -> balances(bank, false)).toList();
+    }
+
+    /** Safe to repeat after an unknown outcome. */
+    private static Call open(Bank bank) {
+        return new Call(
+                Function.OPEN_ACCOUNTS,
+                bank.name(),
+                numbers(bank.opening()),
+                access -> access.blocking()
+                        .transact(
+                                transaction -> {
+                                    if (transaction.getAll(bank.accounts()).isEmpty()) {
+                                        for (int i = 0; i < bank.accounts().size(); i++) {
+                                            set(
+                                                    transaction,
+                                                    bank.accounts().get(i),
+                                                    bank.opening().get(i));
+                                        }
+                                    }
+                                    return Answer.done();
+                                },
+                                access.write()));
+    }
+
+    /** @param slowly whether to read one account after the other, so that transfers come in between */
+    private static Call balances(Bank bank, boolean slowly) {
+        return new Call(
+                Function.BALANCES,
+                bank.name(),
+                Datum.nothing(),
+                access -> access.blocking()
+                        .transact(
+                                transaction -> {
+                                    if (!slowly) {
+                                        transaction.getAll(bank.accounts());
+                                    }
+                                    List<Long> balances = new ArrayList<>();
+                                    for (Bytes account : bank.accounts()) {
+                                        balances.add(balance(transaction.get(account)));
+                                        LockSupport.parkNanos(slowly ? SLOW_READ_PAUSE_NANOS : 0);
+                                    }
+                                    return Answer.of(numbers(balances));
+                                },
+                                access.write()));
+    }
+
+    private static Call anyTransfer(Bank bank, boolean isUnreliable, SplittableRandom random) {
+        int size = bank.accounts().size();
+        int source = random.nextInt(size);
+        boolean isConditional = isUnreliable || random.nextInt(3) == 0;
+        // The account half a bank away lies on the same shard, unless the bank has only two.
+        boolean isPlain = isConditional && !isUnreliable && random.nextBoolean();
+        int target = (source + (isPlain ? size / ACCOUNTS_PER_KEY : 1 + random.nextInt(size - 1))) % size;
+        long amount = 1 + random.nextLong(bank.opening().get(0));
+        Transfer transfer =
+                new Transfer(bank.accounts().get(source), bank.accounts().get(target), amount);
+        return new Call(
+                Function.TRANSFER, bank.name(), numbers(List.of((long) source, (long) target, amount)), access -> {
+                    boolean applied = isConditional
+                            ? conditionally(transfer, isUnreliable, access, random)
+                            : access.blocking().transact(transaction -> move(transfer, transaction), access.write());
+                    return applied ? Answer.done() : Answer.refusedUnseen();
+                });
+    }
+
+    private static boolean move(Transfer transfer, BlockingTransaction transaction) {
+        Map<Bytes, Bytes> values = transaction.getAll(List.of(transfer.source(), transfer.target()));
+        long left = balance(Optional.ofNullable(values.get(transfer.source()))) - transfer.amount();
+        if (left < 0) {
+            return false;
+        }
+        set(transaction, transfer.source(), left);
+        set(transaction, transfer.target(), balance(transaction.get(transfer.target())) + transfer.amount());
+        return true;
+    }
+
+    /** Reads the source with a plain get, then changes it if it is unchanged, and increments the target unread. */
+    private static boolean conditionally(
+            Transfer transfer, boolean isUnreliable, Access access, SplittableRandom random) {
+        Optional<KeyValue> source =
+                access.blocking().get(transfer.source(), access.read()).entry();
+        long left = balance(source.map(KeyValue::value)) - transfer.amount();
+        if (left < 0) {
+            return false;
+        }
+        Expectation unchanged = Expectation.revision(source.orElseThrow().modRevision());
+        Batch.Builder debit = left == 0
+                ? Batch.builder().compareAndDelete(transfer.source(), unchanged)
+                : Batch.builder().compareAndSet(transfer.source(), unchanged, Bytes.utf8(Long.toString(left)));
+        Batch batch = debit.increment(transfer.target(), transfer.amount()).build();
+        List<ShardId> shards = batch.keys().stream()
+                .map(key -> access.blocking().locate(key).shard().id())
+                .toList();
+        if (shards.get(0).equals(shards.get(1))) {
+            return access.blocking().batch(batch, access.write()).applied();
+        }
+        return isUnreliable
+                ? new UnreliableCommit(access, batch, shards).run(random)
+                : access.blocking().transact(batch, access.write()).applied();
+    }
+
+    private static void set(BlockingTransaction transaction, Bytes account, long balance) {
+        if (balance == 0) {
+            transaction.delete(account);
+        } else {
+            transaction.put(account, Bytes.utf8(Long.toString(balance)));
+        }
+    }
+
+    private static long balance(Optional<Bytes> value) {
+        return value.map(stored -> Long.parseLong(stored.toUtf8())).orElse(0L);
+    }
+
+    private static Datum numbers(List<Long> numbers) {
+        return Datum.of(numbers.stream().map(Datum::of).toList());
+    }
+}
