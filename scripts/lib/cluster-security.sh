@@ -20,7 +20,9 @@ add_tls_settings() { # adds to `arguments`
 # cluster. A cluster that got its TLS settings from the environment also needs the caller's variables.
 act_as_client() {
   if [ "$s_secure" = yes ]; then
-    export RINGKV_TLS_CA=$dir/tls/ca.crt RINGKV_TLS_CERT=$dir/tls/client.crt RINGKV_TLS_KEY=$dir/tls/client.key
+    local name=client
+    [ -z "${restore:-}" ] || name=member # the users of a backup need not include admin
+    export RINGKV_TLS_CA=$dir/tls/ca.crt RINGKV_TLS_CERT=$dir/tls/$name.crt RINGKV_TLS_KEY=$dir/tls/$name.key
     unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE # they would take precedence over the certificate
   elif ! grep -qs RINGKV_TLS_CERT_FILE= "$dir/environment"; then
     export RINGKV_TLS_CA=off
@@ -31,6 +33,7 @@ act_as_client() {
 finish_securing() {
   [ "$s_secure" = yes ] || return 0
   [ -e "$dir/tls/admin-added" ] || enable_authentication
+  restore='' act_as_client
   say "All ports require TLS; the CA and the certificates are in $dir/tls"
   say "The user admin signs in with client.crt; see docs/users.md for more users"
 }
@@ -39,7 +42,7 @@ finish_securing() {
 enable_authentication() {
   local output attempt
   "$ringkv" user add admin --role admin --no-password --certificate --endpoints "$(endpoints)" >/dev/null \
-    || fail "the user admin could not be added"
+    || adopt_restored_admin || fail "the user admin could not be added"
   for attempt in 1 2 3 4 5; do # refused until every server has stored the user
     if output=$("$ringkv" auth enable --endpoints "$(endpoints)" 2>&1); then
       : >"$dir/tls/admin-added"
@@ -47,6 +50,12 @@ enable_authentication() {
     fi
   done
   fail "authentication could not be enabled in $attempt attempts: $output"
+}
+
+# A backup may have a user admin who cannot sign in with a certificate yet.
+adopt_restored_admin() {
+  [ -n "${restore:-}" ] && "$ringkv" user certificate admin --endpoints "$(endpoints)" >/dev/null \
+    && "$ringkv" user grant admin admin --endpoints "$(endpoints)" >/dev/null
 }
 
 say_client_variables() {

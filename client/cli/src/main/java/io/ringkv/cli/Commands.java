@@ -24,6 +24,7 @@ import io.ringkv.cli.admin.ServerDrainCommand;
 import io.ringkv.cli.admin.ServerMaintenanceCommand;
 import io.ringkv.cli.admin.ServerRemoveCommand;
 import io.ringkv.cli.admin.ServerUndrainCommand;
+import io.ringkv.cli.backup.BackupCreateCommand;
 import io.ringkv.cli.cluster.BootstrapCommand;
 import io.ringkv.cli.compact.CompactCommand;
 import io.ringkv.cli.completion.CompletionCommand;
@@ -169,6 +170,8 @@ final class Commands {
                                 new LeaseRenewCommand(),
                                 new LeaseRevokeCommand(),
                                 new LeaseListCommand())),
+                LazyCommand.group(
+                        "backup", "Create and verify consistent backups.", () -> List.of(new BackupCreateCommand())),
                 LazyCommand.group("shard", "List the shards.", () -> List.of(new ShardListCommand())),
                 LazyCommand.group(
                         "recover",

@@ -94,6 +94,7 @@ final class HelpLayout implements IHelpSectionRenderer {
             case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
             case "user", "role", "auth" -> "Administer";
             case "shell" -> "Data";
+            case "backup" -> "Administer";
             case "keyrange_read" -> "Inspect";
             default -> "Other";
         };

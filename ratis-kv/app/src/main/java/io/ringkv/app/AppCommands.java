@@ -29,6 +29,8 @@ public final class AppCommands implements CommandProvider {
                         "tls",
                         "Create a CA and certificates.",
                         () -> List.of(new CertificateCommand.Init(), new CertificateCommand.Issue())),
+                LazyCommand.group(
+                        "backup", "Create and verify consistent backups.", () -> List.of(new BackupVerifyCommand())),
                 LazyCommand.group("debug", "Read what one server stores.", () -> List.of(new DebugDumpCommand())),
                 LazyCommand.of(
                         BenchCommand.class,

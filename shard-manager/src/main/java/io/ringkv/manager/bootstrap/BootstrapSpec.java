@@ -37,8 +37,9 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
         io.ringkv.rpc.ClusterSettings given = request.getSettings();
         try {
             BootstrapRecord.checkNumber(addresses.size());
-            ClusterSettings settings =
-                    ClusterSettings.of(given.getExpectedServers(), given.getShards(), given.getReplicationFactor());
+            ClusterSettings settings = ClusterSettings.of(
+                            given.getExpectedServers(), given.getShards(), given.getReplicationFactor())
+                    .withRestore(given.getBackupId(), given.getRestoreRevision());
             return new BootstrapSpec(addresses, settings, given);
         } catch (IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The requested cluster settings are not valid", e);
@@ -70,10 +71,20 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
                                     .toList());
         }
         ClusterSettings settled = bootstrapRecord.settings();
+        if (!given.getBackupId().isEmpty() && !given.getBackupId().equals(settled.backupId())) {
+            throw RingKvException.builder(ErrorCode.ALREADY_BOOTSTRAPPED)
+                    .sentence("These managers already belong to cluster " + bootstrapRecord.cluster()
+                            + ", which was not created from this backup")
+                    .advice("Restore into managers and servers with empty data directories")
+                    .build();
+        }
         if (differs(given.getExpectedServers(), settled.expectedServers())
                 || differs(given.getShards(), settled.shards())
                 || differs(given.getReplicationFactor(), settled.replicationFactor())) {
-            throw exists(bootstrapRecord, settled.toString());
+            throw exists(
+                    bootstrapRecord,
+                    settled.expectedServers() + " expected servers, " + settled.shards()
+                            + " shards and replication factor " + settled.replicationFactor());
         }
     }
 

@@ -31,6 +31,8 @@ public final class StateMessages {
                 .setExpectedServers(settings.expectedServers())
                 .setShards(settings.shards())
                 .setReplicationFactor(settings.replicationFactor())
+                .setBackupId(settings.backupId())
+                .setRestoreRevision(settings.restoreRevision())
                 .build();
     }
 
@@ -40,7 +42,12 @@ public final class StateMessages {
      * @throws IllegalArgumentException if they are not
      */
     public static ClusterSettings fromMessage(io.ringkv.rpc.ClusterSettings message) {
-        return new ClusterSettings(message.getExpectedServers(), message.getShards(), message.getReplicationFactor());
+        return new ClusterSettings(
+                message.getExpectedServers(),
+                message.getShards(),
+                message.getReplicationFactor(),
+                message.getBackupId(),
+                message.getRestoreRevision());
     }
 
     /**

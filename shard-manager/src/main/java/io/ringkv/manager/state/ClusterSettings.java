@@ -9,8 +9,11 @@ import io.ringkv.common.limit.Limits;
  * @param shards number of shards at the initial placement; every shard costs log entries, so few are faster on few
  *     cores
  * @param replicationFactor voters per shard; even numbers are allowed and gain nothing
+ * @param backupId the backup that the cluster was created to restore; empty if there is none
+ * @param restoreRevision the revision at which the shards start, closed for that restore; 0 if there is none
  */
-public record ClusterSettings(int expectedServers, int shards, int replicationFactor) {
+public record ClusterSettings(
+        int expectedServers, int shards, int replicationFactor, String backupId, long restoreRevision) {
 
     /** Most servers a cluster may have, those that were removed not counted. */
     public static final int MAX_SERVERS = 4_096;
@@ -18,6 +21,7 @@ public record ClusterSettings(int expectedServers, int shards, int replicationFa
     /** Most shards a cluster may begin with: the initial placement is one log entry, and must fit into it. */
     public static final int MAX_FIRST_SHARDS = 20_000;
 
+    private static final long MAX_RESTORE_REVISION = 1L << 62;
     private static final int SHARDS_PER_SERVER = 2;
     private static final int USUAL_REPLICATION_FACTOR = 3;
 
@@ -26,6 +30,22 @@ public record ClusterSettings(int expectedServers, int shards, int replicationFa
         check("expected servers", expectedServers, MAX_SERVERS);
         check("shards", shards, MAX_FIRST_SHARDS);
         check("replication factor", replicationFactor, Math.min(Limits.MAX_REPLICATION_FACTOR, expectedServers));
+        boolean valid = backupId.isEmpty()
+                ? restoreRevision == 0
+                : backupId.matches("[0-9a-f]{64}") && restoreRevision > 0 && restoreRevision < MAX_RESTORE_REVISION;
+        if (!valid) {
+            throw new IllegalArgumentException(
+                    "restore: expected a backup id of 64 hexadecimal digits and a revision below 2^62, or neither");
+        }
+    }
+
+    /** The settings of a cluster that starts empty. */
+    public ClusterSettings(int expectedServers, int shards, int replicationFactor) {
+        this(expectedServers, shards, replicationFactor, "", 0);
+    }
+
+    public ClusterSettings withRestore(String newBackupId, long newRestoreRevision) {
+        return new ClusterSettings(expectedServers, shards, replicationFactor, newBackupId, newRestoreRevision);
     }
 
     private static void check(String name, int value, int most) {

@@ -4,7 +4,14 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.TlsFlags;
+import io.ringkv.cli.backup.Backup;
+import io.ringkv.cli.backup.Manifest;
+import io.ringkv.cli.backup.Progress;
+import io.ringkv.cli.backup.Restore;
+import io.ringkv.cli.backup.Shards;
+import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
@@ -22,11 +29,13 @@ import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +52,9 @@ import picocli.CommandLine.Option;
             "On machines with few cores, fewer shards are faster. The number of shards",
             "cannot be changed later.",
             "",
-            "Example:",
-            "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400 --servers 3"
+            "Examples:",
+            "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400 --servers 3",
+            "  ringkv cluster bootstrap --managers m1:8400 --restore /backups/monday"
         })
 public final class BootstrapCommand extends RingKvTask {
 
@@ -73,7 +83,18 @@ public final class BootstrapCommand extends RingKvTask {
             description = "Replicas of each shard. Default: 3, or the number of servers if that is less.")
     private int replicationFactor;
 
-    @Option(names = "--timeout", paramLabel = "TIME", description = "How long to wait for the managers. Default: 60s.")
+    @Option(
+            names = "--restore",
+            paramLabel = "DIR",
+            description =
+                    "Fill the new cluster from this backup. It is closed to users until all data is verified. If the command is interrupted, run it again.")
+    private @Nullable Path restore;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "TIME",
+            description =
+                    "How long to wait for the managers, and in a restore for the servers and each request. Default: 60s.")
     private Duration timeout = Duration.ofSeconds(60);
 
     @Mixin
@@ -91,14 +112,62 @@ public final class BootstrapCommand extends RingKvTask {
                         .setShards(atLeast("--shards", shards, 0))
                         .setReplicationFactor(atLeast("--replication-factor", replicationFactor, 0)));
         addresses.forEach(address -> request.addManagerAddresses(address.toString()));
-        String authorization =
-                credentials.resolve(context()).map(Credentials::authorization).orElse(null);
+        Optional<Credentials> signIn = credentials.resolve(context());
+        if (restore == null) {
+            print(console, create(addresses, request.build(), signIn, console), null);
+            return 0;
+        }
+        BootstrapReply reply;
+        Backup backup;
+        boolean restored;
+        try (Progress progress = new Progress(context().errTerminal(), console::draw)) {
+            backup = Backup.check(restore, progress);
+            if (backup.users().getEnabled()
+                    && signIn.isEmpty()
+                    && tls.resolve(context().environment()).isEmpty()) {
+                throw RingKvException.builder(ErrorCode.UNAUTHENTICATED)
+                        .sentence("The backup has authentication enabled, so nothing was created")
+                        .advice("Run the command as an admin of the backup, with --user or --token-file")
+                        .build();
+            }
+            Manifest manifest = backup.manifest();
+            request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(manifest.restoreRevision());
+            reply = create(addresses, request.build(), signIn, console);
+            if (!reply.getSettings().getBackupId().equals(manifest.id())) {
+                throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                        .sentence("The managers run a release that cannot restore backups, so nothing was restored")
+                        .advice("Start this release on all managers and servers, with empty data directories")
+                        .build();
+            }
+            restored = restore(backup, signIn, progress);
+        }
+        print(console, reply, backup.manifest());
+        console.say(
+                restored
+                        ? "Restored and verified " + Backup.summarize(backup.manifest())
+                        : "The backup was restored earlier; nothing was changed.");
+        return 0;
+    }
+
+    private BootstrapReply create(
+            List<HostPort> addresses, BootstrapRequest request, Optional<Credentials> signIn, Console console)
+            throws InterruptedException {
+        String authorization = signIn.map(Credentials::authorization).orElse(null);
         try (EventLoops loops = ClientTls.apply(
                         tls.resolve(context().environment()), () -> EventLoops.start(1, "ringkv-bootstrap"));
                 ChannelCache channels = new ChannelCache(loops.withAuthorization(() -> authorization), CHANNELS_MAX)) {
-            print(console, ask(channels, addresses, request.build(), console));
+            return ask(channels, addresses, request, console);
         }
-        return 0;
+    }
+
+    private boolean restore(Backup backup, Optional<Credentials> signIn, Progress progress) {
+        ClientOptions.Builder options = ClientOptions.builder().endpoints(managers);
+        tls.resolve(context().environment()).ifPresent(options::tls);
+        signIn.ifPresent(options::credentials);
+        // Not the context's client: in a shell, that one belongs to another cluster.
+        try (RingKvClient client = RingKvClient.connect(options.build())) {
+            return new Restore(backup, Shards.of(client), timeout, progress).run();
+        }
     }
 
     private static int atLeast(String option, int value, int least) {
@@ -141,7 +210,7 @@ public final class BootstrapCommand extends RingKvTask {
         };
     }
 
-    private static void print(Console console, BootstrapReply reply) {
+    private static void print(Console console, BootstrapReply reply, @Nullable Manifest restored) {
         String cluster = IdMessages.clusterId(reply.getClusterId()).toString();
         ClusterSettings settings = reply.getSettings();
         switch (console.format()) {
@@ -153,6 +222,9 @@ public final class BootstrapCommand extends RingKvTask {
                 document.put("shards", settings.getShards());
                 document.put("replicationFactor", settings.getReplicationFactor());
                 document.put("managers", describe(reply.getManagersList()));
+                if (restored != null) {
+                    document.put("restored", Backup.describe(restored));
+                }
                 console.document(document);
             }
             case RAW, TABLE, SVG -> {

@@ -36,30 +36,43 @@ public final class KeyListing {
 
     /** Prints the keys of the range, and returns how many there were. */
     long print(RingKvClient client, ScanRequest range, Console console) {
+        try (Scan scan = client.blocking().scan(restrict(range, console))) {
+            return print(scan, console);
+        }
+    }
+
+    /** Returns the range with the limit and the options of the listing. */
+    ScanRequest restrict(ScanRequest range, Console console) {
         if (limit != null && limit < 0) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT, "--limit " + limit + " is negative; use 0 for all keys");
         }
-        boolean capped = limit == null && console.format() == OutputFormat.TABLE;
-        long wanted = limit != null ? limit : capped ? DEFAULT_LIMIT + 1 : 0;
-        try (Scan scan = client.blocking().scan(range.withLimit(wanted).withKeysOnly(keysOnly))) {
-            if (console.format() == OutputFormat.JSON) {
-                return printDocument(scan, console);
-            }
-            long printed = 0;
-            while (!console.readerGone() && scan.hasNext()) {
-                if (capped && printed == DEFAULT_LIMIT) {
-                    console.say("... more keys follow (use --limit N, or --limit 0 for all)");
-                    break;
-                }
-                printed++;
-                printEntry(scan.next(), console);
-            }
-            return printed;
-        }
+        long wanted = limit != null ? limit : isCapped(console) ? DEFAULT_LIMIT + 1 : 0;
+        return range.withLimit(wanted).withKeysOnly(keysOnly);
     }
 
-    private long printDocument(Scan scan, Console console) {
+    private boolean isCapped(Console console) {
+        return limit == null && console.format() == OutputFormat.TABLE;
+    }
+
+    /** Prints the result of a {@linkplain #restrict restricted} scan, and returns the number of keys. */
+    long print(Iterator<KeyValue> scan, Console console) {
+        if (console.format() == OutputFormat.JSON) {
+            return printDocument(scan, console);
+        }
+        long printed = 0;
+        while (!console.readerGone() && scan.hasNext()) {
+            if (isCapped(console) && printed == DEFAULT_LIMIT) {
+                console.say("... more keys follow (use --limit N, or --limit 0 for all)");
+                break;
+            }
+            printed++;
+            printEntry(scan.next(), console);
+        }
+        return printed;
+    }
+
+    private long printDocument(Iterator<KeyValue> scan, Console console) {
         AtomicLong count = new AtomicLong();
         Iterable<Map<String, @Nullable Object>> entries = () -> new Iterator<>() {
             @Override

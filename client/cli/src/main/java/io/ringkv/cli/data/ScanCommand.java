@@ -1,30 +1,60 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.backup.Cut;
+import io.ringkv.cli.backup.Shards;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Implements {@code ringkv scan [PREFIX]}. */
 @Command(
         name = "scan",
-        description = "Print keys in order, across all shards. The result is not a snapshot: concurrent "
+        description = "Print keys in order, across all shards. Without --snapshot, concurrent "
                 + "changes may or may not appear.",
         footer = {
             "",
             "Examples:",
             "  ringkv scan user/",
             "  ringkv scan --start a --end b --limit 100 --keys-only",
+            "  ringkv scan account/ --snapshot",
             "  ringkv scan -o jsonl > everything.jsonl"
         })
 public final class ScanCommand extends RangeCommand {
     @Mixin
     private final KeyListing listing = new KeyListing();
 
+    @Option(
+            names = "--snapshot",
+            description =
+                    "Print the keys as they all were at one instant. Pauses the writes of the whole cluster briefly, as a backup does.")
+    private boolean snapshot;
+
+    @Override
+    protected Duration defaultTimeout() {
+        return snapshot ? Duration.ofSeconds(60) : DEFAULT_TIMEOUT;
+    }
+
     @Override
     int read(RingKvClient client, Consistency consistency, Console console) {
-        listing.print(client, range(consistency), console);
+        if (!snapshot) {
+            listing.print(client, range(consistency), console);
+            return 0;
+        }
+        if (consistency != Consistency.LINEARIZABLE) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "--snapshot is linearizable; leave out --consistency");
+        }
+        ScanRequest request = listing.restrict(range(consistency), console);
+        try (Cut cut = Cut.take(Shards.of(client), timeout())) {
+            listing.print(cut.scan(request), console);
+        }
         return 0;
     }
 }

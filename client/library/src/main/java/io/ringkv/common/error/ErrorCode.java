@@ -76,6 +76,26 @@ public enum ErrorCode {
             CONFIG,
             "A certificate, private key or CA file cannot be used.",
             "Correct the file; ringkv tls init creates valid ones."),
+    BACKUP_INCOMPLETE(
+            145,
+            IO,
+            "A file of the backup is missing. Without a manifest, the backup was never finished.",
+            "Copy the whole directory again, or use another backup."),
+    BACKUP_DAMAGED(
+            146,
+            IO,
+            GrpcStatus.DATA_LOSS,
+            "A file of the backup is truncated or corrupt.",
+            "Copy the file again, or use another backup."),
+    BACKUP_UNSUPPORTED(
+            147, CONFIG, "A newer release has written the backup.", "Restore it with that release or a later one."),
+    RESTORE_ENDED(
+            148, "The shard is open to users, so no backup can be loaded into it.", "Restore into a new cluster."),
+    RESTORE_MISMATCH(
+            149,
+            ExitCode.UNHEALTHY,
+            "The restored shards do not hold what the backup holds. They stay closed.",
+            "Restore into a new cluster, and report it if the error recurs."),
     UNSUPPORTED_LIBRARY(
             150,
             CONFIG,
@@ -282,6 +302,10 @@ public enum ErrorCode {
             GrpcStatus.PERMISSION_DENIED,
             "The port accepts only TLS, but the client sent plaintext.",
             "Give the certificate of the cluster's CA, with --tls-ca or ClientOptions."),
+    RESTORING(
+            840,
+            "The shard is closed until a backup has been restored and verified.",
+            "Wait for ringkv cluster bootstrap --restore, or run it again if it was interrupted."),
 
     OUTCOME_UNKNOWN(
             900,

@@ -46,7 +46,10 @@ final class RequestChecks {
                     OPERATION_TYPE_RETAIN,
                     OPERATION_TYPE_HOLD,
                     OPERATION_TYPE_CUT,
-                    OPERATION_TYPE_RELEASE -> type;
+                    OPERATION_TYPE_RELEASE,
+                    OPERATION_TYPE_LOAD,
+                    OPERATION_TYPE_END_RESTORE,
+                    OPERATION_TYPE_SCAN_LOADED -> type;
             default -> null;
         };
     }
@@ -61,8 +64,9 @@ final class RequestChecks {
     }
 
     static boolean isRead(OperationType type) {
-        return type.getNumber() >= OperationType.OPERATION_TYPE_GET_VALUE
-                && type.getNumber() < OperationType.OPERATION_TYPE_OPEN_VALUE;
+        return (type.getNumber() >= OperationType.OPERATION_TYPE_GET_VALUE
+                        && type.getNumber() < OperationType.OPERATION_TYPE_OPEN_VALUE)
+                || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
     }
 
     /**

@@ -172,6 +172,10 @@ final class RequestDispatcher {
             return early;
         }
         LogOperationType logType = RequestChecks.logType(type);
+        Refusal closed = RestoreCheck.check(type, meta);
+        if (closed != null) {
+            return closed;
+        }
         Refusal refusal = logType == LogOperationType.RESOLVE
                 ? RangeCheck.checkEpoch(request, meta, context.records())
                 : checkWrite(logType, body, meta);

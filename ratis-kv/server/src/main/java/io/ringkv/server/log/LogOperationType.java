@@ -75,7 +75,11 @@ public enum LogOperationType {
     /** Drops the handover of a split. */
     SPLIT_END(72, false),
     /** Deletes records that were kept for the child. */
-    PURGE(89, false);
+    PURGE(89, false),
+    /** Stores records of a backup in a closed shard. */
+    LOAD(90, false),
+    /** Opens a closed shard. */
+    END_RESTORE(91, false);
 
     private static final LogOperationType[] BY_NUMBER = new LogOperationType
             [Stream.of(values()).mapToInt(LogOperationType::number).max().orElseThrow() + 1];

@@ -330,11 +330,9 @@ public final class HostedReplica implements ShardReplica {
     @Override
     public long shardTimeMillis() {
         ShardClock led = shardClock;
-        if (led != null) {
-            return led.millis();
-        }
         ShardMeta meta = meta();
-        return meta == null ? 0 : meta.shardTimeMillis();
+        long applied = meta == null ? 0 : meta.shardTimeMillis();
+        return led == null ? applied : led.millisFrom(applied);
     }
 
     @Override

@@ -19,7 +19,7 @@ final class ShardClock {
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    private final long baseMillis;
+    private long baseMillis;
     private final NanoClock clock;
     private long lastReadNanos;
     private long elapsedNanos;
@@ -33,6 +33,13 @@ final class ShardClock {
         this.baseMillis = baseMillis;
         this.clock = clock;
         this.lastReadNanos = clock.nanos();
+    }
+
+    /** Like {@link #millis}, but continues from the applied shard time if the end of a restore has advanced it. */
+    synchronized long millisFrom(long appliedMillis) {
+        long now = millis();
+        baseMillis += Math.max(0, appliedMillis - now);
+        return Math.max(now, appliedMillis);
     }
 
     /** Shard time now; never below what it was before. */

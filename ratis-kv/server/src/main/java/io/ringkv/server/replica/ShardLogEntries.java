@@ -40,6 +40,7 @@ public final class ShardLogEntries {
                 .setRangeEpoch(entry.rangeEpoch())
                 .setReplicaEpoch(entry.replicaEpoch())
                 .setLevel(entry.level())
+                .setRestoreRevision(entry.restoreRevision())
                 .setLineage(IdMessages.toBytes(entry.group()))
                 .build();
         return finish(

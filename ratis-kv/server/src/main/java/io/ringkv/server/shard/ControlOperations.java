@@ -68,10 +68,10 @@ final class ControlOperations {
                 body.getRangeEpoch(),
                 body.getReplicaEpoch(),
                 0,
-                0,
+                Math.max(0, body.getRestoreRevision()),
                 Math.max(0, header.shardTimeMillis()),
                 body.getLevel(),
-                false,
+                body.getRestoreRevision() > 0,
                 0);
     }
 

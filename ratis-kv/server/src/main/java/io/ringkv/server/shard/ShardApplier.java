@@ -4,11 +4,13 @@ import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.TxnOp;
@@ -65,6 +67,7 @@ public final class ShardApplier {
     private final ExpiryOperations expiry;
     private final HoldOperations holds;
     private final SplitOperations splits;
+    private final RestoreOperations restore;
 
     /**
      * @param state changed by every entry
@@ -79,6 +82,7 @@ public final class ShardApplier {
         this.expiry = new ExpiryOperations(changes);
         this.holds = new HoldOperations(changes);
         this.splits = new SplitOperations(changes);
+        this.restore = new RestoreOperations(changes);
         this.control = new ControlOperations(state);
     }
 
@@ -123,7 +127,7 @@ public final class ShardApplier {
         ShardMeta meta = state.meta();
         if (meta == null) {
             return switch (operation.type()) {
-                case CREATE_SHARD -> control.createShard(operation, header);
+                case CREATE_SHARD -> create(operation, header);
                 default -> refusal(ErrorCode.STARTING);
             };
         }
@@ -132,6 +136,9 @@ public final class ShardApplier {
         }
         if (header.incarnation() != meta.incarnation()) {
             return refusal(ErrorCode.STALE_INCARNATION);
+        }
+        if (meta.frozen() && !RestoreOperations.isAllowedWhileClosed(operation.type())) {
+            return refusal(ErrorCode.RESTORING);
         }
         return switch (operation.type()) {
             case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT, TXN, GRANT, REVOKE ->
@@ -151,6 +158,7 @@ public final class ShardApplier {
                     SPLIT_BEGIN,
                     SPLIT_END,
                     PURGE -> execute(operation, 0, meta);
+            case LOAD, END_RESTORE -> execute(operation, 0, meta);
             case OPEN -> open(operation, meta);
             case CLOSE -> close(operation);
             case RESOLVE -> resolve(operation, meta);
@@ -160,6 +168,14 @@ public final class ShardApplier {
             case SET_LEVEL -> control.setLevel(operation);
             case RESTORE_MARK -> restoreMark(operation);
         };
+    }
+
+    private OperationOutcome create(OperationCursor operation, EntryHeader header) throws EntryFormatException {
+        OperationOutcome outcome = control.createShard(operation, header);
+        if (outcome.code() == ErrorCode.OK) {
+            changes.skipTo(changes.meta().revision());
+        }
+        return outcome;
     }
 
     private OperationOutcome restoreMark(OperationCursor operation) {
@@ -224,6 +240,8 @@ public final class ShardApplier {
                 case SPLIT_BEGIN -> splits.begin(Protobuf.body(SplitBeginOp.parser(), operation));
                 case SPLIT_END -> splits.end(Protobuf.body(EndSplit.parser(), operation));
                 case PURGE -> splits.purge(Protobuf.body(PurgeOp.parser(), operation));
+                case LOAD -> restore.load(Protobuf.body(LoadOp.parser(), operation));
+                case END_RESTORE -> restore.end(Protobuf.body(EndRestoreOp.parser(), operation));
                 case HOLD -> holds.hold(Protobuf.body(HoldOp.parser(), operation));
                 case CUT -> holds.cut(Protobuf.body(HoldOp.parser(), operation));
                 case RELEASE -> holds.release(Protobuf.body(HoldOp.parser(), operation));

@@ -17,7 +17,7 @@ import io.ringkv.common.ring.TokenRange;
  * @param revision the shard's own counter, +1 per mutation; independent of the Raft index
  * @param shardTimeMillis milliseconds for which the shard has had a leader, the only clock of the state
  * @param level log level in force
- * @param frozen writes are refused (reserved for merges)
+ * @param frozen the shard is closed to users, because a backup is being restored into it
  * @param lowestRetainedRevision revisions below have no history
  */
 public record ShardMeta(
@@ -105,6 +105,23 @@ public record ShardMeta(
                 shardTimeMillis,
                 level,
                 frozen,
+                lowestRetainedRevision);
+    }
+
+    /** The same, open to users. */
+    ShardMeta opened() {
+        return new ShardMeta(
+                shard,
+                lineage,
+                incarnation,
+                range,
+                rangeEpoch,
+                replicaEpoch,
+                currentOperation,
+                revision,
+                shardTimeMillis,
+                level,
+                false,
                 lowestRetainedRevision);
     }
 

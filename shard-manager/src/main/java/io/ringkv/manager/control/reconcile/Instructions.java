@@ -60,6 +60,7 @@ public final class Instructions {
                 .setRange(ShardMapMessages.toMessage(shard.record().range()))
                 .setRangeEpoch(shard.record().rangeEpoch())
                 .setLevel(shard.level())
+                .setRestoreRevision(state.requireBootstrapRecord().settings().restoreRevision())
                 .setLineage(IdMessages.toBytes(shard.lineage()));
         shard.record().voters().forEach(voter -> create.addVoters(voter(state, voter)));
         return about(shard).setCreate(create).build();

@@ -81,7 +81,7 @@ public final class UpgradeController {
      * Raises the level of a new cluster whose shards could be placed now.
      *
      * @return whether the placement must wait. It does not wait for a process of an older release, and only briefly
-     *     for a manager that is silent
+     *     for a manager that is silent, unless the cluster is created for a restore
      */
     public boolean raiseBeforePlacement(ClusterState state, long nowMillis) {
         if (state.level() == FeatureLevel.HIGHEST) {
@@ -95,6 +95,10 @@ public final class UpgradeController {
                 .anyMatch(server -> server.isPresent() && server.levelHighest() < FeatureLevel.HIGHEST);
         boolean hasOlderManager =
                 roster(state).map(managers::levelOf).anyMatch(level -> level > 0 && level < FeatureLevel.HIGHEST);
+        if (!state.requireBootstrapRecord().settings().backupId().isEmpty()) {
+            // The first release would create open shards.
+            return true;
+        }
         if (hasOlderServer || hasOlderManager) {
             return false;
         }

@@ -117,6 +117,9 @@ final class AccessMatrixIT {
             HOLD ADMIN HoldOp name: 1
             CUT ADMIN HoldOp name: 1
             RELEASE ADMIN HoldOp name: 1
+            LOAD ADMIN LoadOp
+            END_RESTORE ADMIN EndRestoreOp
+            SCAN_LOADED ADMIN ScanAtOp range { }
             GRANT USER GrantOp token: 1 ttl_millis: 5000
             RENEW ADMIN LeaseOp lease: '0123456789abcdef'
             REVOKE ADMIN LeaseOp lease: '0123456789abcdef'
@@ -167,6 +170,7 @@ final class AccessMatrixIT {
             ADMIN lease revoke: 30313233343536373839616263646566
             WRITER import: DIR/records.tsv
             ADMIN apply: DIR/plan.json
+            ADMIN backup create: DIR/backup
             ADMIN compact: --server s1
             ADMIN cluster bootstrap: --managers MANAGER
             ADMIN cluster set: replication-factor 1
@@ -214,7 +218,17 @@ final class AccessMatrixIT {
 
     /** They call no client port, start a cluster of their own, or only generate load with the operations above. */
     private static final List<String> OTHER_COMMANDS = List.of(
-            "help", "version", "completion", "dev", "servers", "lab", "bench", "overload", "manager recover", "tls");
+            "help",
+            "version",
+            "completion",
+            "dev",
+            "servers",
+            "lab",
+            "bench",
+            "overload",
+            "manager recover",
+            "backup verify",
+            "tls");
 
     private static final Map<Who, Credentials> CREDENTIALS = new EnumMap<>(Who.class);
 
@@ -378,7 +392,9 @@ final class AccessMatrixIT {
             for (Who who : Who.values()) {
                 ErrorCode direct = Calls.code(calls.execute("s1", CREDENTIALS.get(who), request.clearOnBehalfOf()));
                 check(who, Who.valueOf(row[1]), direct);
-                assertThat(direct.family()).as(row[3]).isNotEqualTo(ErrorFamily.INVALID_ARGUMENT);
+                if (direct != ErrorCode.RESTORE_ENDED) {
+                    assertThat(direct.family()).as(row[3]).isNotEqualTo(ErrorFamily.INVALID_ARGUMENT);
+                }
                 String user = who == Who.ANONYMOUS ? "" : who.name().toLowerCase(Locale.ROOT);
                 request.setOnBehalfOf(OnBehalfOf.newBuilder().setUser(who == Who.MEMBER ? "(member)" : user));
                 check(who, Who.valueOf(row[1]), Calls.code(calls.execute("s1", CREDENTIALS.get(Who.MEMBER), request)));

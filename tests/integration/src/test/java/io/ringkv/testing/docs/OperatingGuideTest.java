@@ -24,6 +24,7 @@ final class OperatingGuideTest {
 
     private static final List<String> PAGES = List.of(
             "README.md",
+            "docs/backup.md",
             "docs/cli.md",
             "docs/deploying.md",
             "docs/packages.md",

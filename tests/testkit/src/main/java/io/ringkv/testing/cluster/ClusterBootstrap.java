@@ -20,18 +20,28 @@ import java.util.concurrent.TimeUnit;
 final class ClusterBootstrap {
     private ClusterBootstrap() {}
 
+    static void run(
+            String managerAddresses, EmbeddedClusterOptions options, Optional<TlsOptions> tls, Duration timeout) {
+        run(managerAddresses, options, tls, ClusterSettings.getDefaultInstance(), timeout);
+    }
+
     /**
      * Returns once the cluster exists.
      *
+     * @param restore the settings for a restore, if any
      * @throws io.ringkv.common.error.RingKvException if the managers refuse the request
      */
     static void run(
-            String managerAddresses, EmbeddedClusterOptions options, Optional<TlsOptions> tls, Duration timeout) {
+            String managerAddresses,
+            EmbeddedClusterOptions options,
+            Optional<TlsOptions> tls,
+            ClusterSettings restore,
+            Duration timeout) {
         List<HostPort> managers = HostPort.parseList(managerAddresses);
         BootstrapRequest request = BootstrapRequest.newBuilder()
                 .addAllManagerAddresses(
                         managers.stream().map(HostPort::toString).toList())
-                .setSettings(ClusterSettings.newBuilder()
+                .setSettings(restore.toBuilder()
                         .setExpectedServers(options.servers())
                         .setShards(options.shards())
                         .setReplicationFactor(options.replicationFactor()))

@@ -15,6 +15,7 @@ import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.process.tls.TlsMode;
+import io.ringkv.rpc.ClusterSettings;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerProcess;
@@ -101,13 +102,34 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     /** Like {@link #start(EmbeddedClusterOptions)}, but calls {@code start} to start each server. */
     public static EmbeddedCluster start(EmbeddedClusterOptions options, Function<ServerConfig, ServerProcess> start) {
+        return start(options, start, ClusterSettings.getDefaultInstance());
+    }
+
+    /**
+     * Starts a cluster whose shards are closed until {@code ringkv cluster bootstrap --restore} has loaded a backup.
+     *
+     * @param backupId the checksum in the backup's manifest
+     * @param revision the revision at which the shards start; above all revisions of the backup
+     */
+    public static EmbeddedCluster startForRestore(EmbeddedClusterOptions options, String backupId, long revision) {
+        return start(
+                options,
+                ServerProcess::start,
+                ClusterSettings.newBuilder()
+                        .setBackupId(backupId)
+                        .setRestoreRevision(revision)
+                        .build());
+    }
+
+    private static EmbeddedCluster start(
+            EmbeddedClusterOptions options, Function<ServerConfig, ServerProcess> start, ClusterSettings restore) {
         if (ClusterStatus.class.getSuperclass().getName().startsWith("io.ringkv.shaded.")) {
             throw new IllegalStateException("The servers of the test kit cannot run on ringkv-client-shaded."
                     + " Declare ringkv-testing before it, so that tests load ringkv-client.");
         }
         EmbeddedCluster cluster = new EmbeddedCluster(options, start, directoryOf(options));
         try {
-            cluster.startAll();
+            cluster.startAll(restore);
             cluster.awaitReady(READY_TIMEOUT.plus(READY_TIMEOUT_PER_SERVER.multipliedBy(options.servers())));
             return cluster;
         } catch (RuntimeException e) {
@@ -125,7 +147,7 @@ public final class EmbeddedCluster implements AutoCloseable {
         }
     }
 
-    private void startAll() {
+    private void startAll(ClusterSettings restore) {
         startTogether(managers, "m", options.managers(), this::startManager);
         managerAddresses = String.join(
                 ",",
@@ -134,7 +156,7 @@ public final class EmbeddedCluster implements AutoCloseable {
                         .toList());
         admin = ClusterAccess.storedMembership(directory.resolve("m1"));
         if (admin == null) {
-            ClusterBootstrap.run(managerAddresses, options, tls.client(), READY_TIMEOUT);
+            ClusterBootstrap.run(managerAddresses, options, tls.client(), restore, READY_TIMEOUT);
         }
         startTogether(servers, "s", options.servers(), this::startServer);
     }

@@ -15,11 +15,14 @@ import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.DecideOp;
+import io.ringkv.rpc.EndRestoreOp;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.LeasesOp;
+import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
@@ -60,7 +63,13 @@ public record MessageBody(
             case OPERATION_TYPE_DECIDE -> toShard(body.parse(DecideOp.parser()));
             case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE ->
                 toShard(body.parse(HoldOp.parser()));
-            case OPERATION_TYPE_SCAN_AT -> toShard(body.parse(ScanAtOp.parser()));
+            case OPERATION_TYPE_SCAN_AT, OPERATION_TYPE_SCAN_LOADED -> toShard(body.parse(ScanAtOp.parser()));
+            case OPERATION_TYPE_LOAD -> load(body.parse(LoadOp.parser()));
+            case OPERATION_TYPE_END_RESTORE -> {
+                EndRestoreOp end = body.parse(EndRestoreOp.parser());
+                body.require(end.getShardTimeMillis() >>> 48 == 0, "has a shard time of 2^48 or more");
+                yield toShard(end);
+            }
             case OPERATION_TYPE_RETAIN -> {
                 RetainOp retain = body.parse(RetainOp.parser());
                 body.require(
@@ -100,6 +109,14 @@ public record MessageBody(
             }
             default -> null;
         };
+    }
+
+    private static MessageBody load(LoadOp load) {
+        for (Entry entry : load.getEntriesList()) {
+            LimitChecks.checkKeyLength(entry.getKey().size());
+            LimitChecks.checkValueLength(entry.getValue().size());
+        }
+        return new MessageBody(load, List.of(), false, List.of(), load.getEntriesCount() > 0);
     }
 
     private static MessageBody toShard(Message message) {

@@ -16,6 +16,7 @@ import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.frontend.RangeCheck;
 import io.ringkv.server.frontend.RedirectHints;
 import io.ringkv.server.frontend.Refusal;
+import io.ringkv.server.frontend.RestoreCheck;
 import io.ringkv.server.frontend.access.Ownership;
 import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.MessageBody;
@@ -65,6 +66,10 @@ final class StoreRead {
             if (before == null) {
                 break;
             }
+            Refusal closed = RestoreCheck.check(type, before);
+            if (closed != null) {
+                return EncodedReply.of(closed);
+            }
             Refusal outside =
                     type == OperationType.OPERATION_TYPE_SCAN && !body.scan().empty()
                             ? RangeCheck.checkEpoch(read.exchange().request(), before, records)
@@ -113,6 +118,12 @@ final class StoreRead {
         if (operation instanceof ChangesOp changes) {
             long after = read.waitsUntilNanos == null ? changes.getAfterRevision() : read.watchedRevision;
             return view -> HistoryQueries.changes(view, changes, after);
+        }
+        if (operation instanceof ScanAtOp scan && read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED) {
+            return view -> HistoryQueries.scanAt(
+                    view,
+                    scan.toBuilder().setRevision(view.meta().revision()).build(),
+                    read.body().scan().range());
         }
         if (operation instanceof ScanAtOp scan) {
             return view -> HistoryQueries.scanAt(view, scan, read.body().scan().range());

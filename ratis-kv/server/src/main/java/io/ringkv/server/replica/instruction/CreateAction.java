@@ -42,8 +42,9 @@ public final class CreateAction implements InstructionAction {
             throw new RefusedException("the ledger already has the group, as " + known.state());
         }
         CreateReplica create = order.message().getCreate();
-        LedgerEntry entry = newReplicas.entry(
-                order, create.hasRange() ? create.getRange() : null, create.getRangeEpoch(), create.getLevel());
+        LedgerEntry entry = newReplicas
+                .entry(order, create.hasRange() ? create.getRange() : null, create.getRangeEpoch(), create.getLevel())
+                .withRestoreRevision(create.getRestoreRevision());
         List<RaftMember> voters = votersOf(create.getVotersList(), self);
         newReplicas.admit(order, entry);
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());

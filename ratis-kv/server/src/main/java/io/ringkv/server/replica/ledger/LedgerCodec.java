@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * Encodes and decodes the ledger file. The format is big-endian: magic "RKLG", format (u16), flags (u16: 1 = stopped
  * cleanly), manager term (i64), boot id (text), number of entries (i32), the entries in order of their groups, and a
  * CRC-32C of all bytes before it. An entry: shard, incarnation (i32), group (16 bytes), state (u8), level (i32),
- * replica epoch, manager term, range start, range end, range epoch, committed floor (i64), reason (text). A text:
+ * replica epoch, manager term, range start, range end, range epoch, committed floor (i64), reason (text). From feature level 2, 128 is added to the state if a restore revision (i64) follows the reason. A text:
  * length in bytes (u16), UTF-8.
  *
  * <p>Any truncation or flipped bit is detected. An unknown format is rejected.
@@ -27,6 +27,7 @@ final class LedgerCodec {
 
     private static final int MAGIC = 0x524b4c47;
     private static final int FLAG_STOPPED_CLEANLY = 1;
+    private static final int STATE_FLAG_RESTORE = 0x80;
     private static final int HEADER_BYTES = 4 + 2 + 2 + 8;
     private static final int ENTRY_BYTES = 4 + 4 + 16 + 1 + 4 + 6 * 8;
     private static final int CRC_BYTES = 4;
@@ -39,6 +40,7 @@ final class LedgerCodec {
         int size = HEADER_BYTES + TEXT_LENGTH_BYTES + boot.length + 4 + CRC_BYTES;
         for (LedgerEntry entry : ledger.entries().values()) {
             size += ENTRY_BYTES + TEXT_LENGTH_BYTES + entry.reason().getBytes(StandardCharsets.UTF_8).length;
+            size += entry.restoreRevision() == 0 ? 0 : Long.BYTES;
         }
         ByteBuffer out = ByteBuffer.allocate(size);
         out.putInt(MAGIC)
@@ -58,7 +60,7 @@ final class LedgerCodec {
                 .putInt(entry.incarnation())
                 .putLong(group.getMostSignificantBits())
                 .putLong(group.getLeastSignificantBits())
-                .put((byte) entry.state().number())
+                .put((byte) (entry.state().number() | (entry.restoreRevision() == 0 ? 0 : STATE_FLAG_RESTORE)))
                 .putInt(entry.level())
                 .putLong(entry.replicaEpoch())
                 .putLong(entry.managerTerm())
@@ -67,6 +69,9 @@ final class LedgerCodec {
                 .putLong(entry.rangeEpoch())
                 .putLong(entry.committedFloor());
         putText(out, entry.reason().getBytes(StandardCharsets.UTF_8));
+        if (entry.restoreRevision() != 0) {
+            out.putLong(entry.restoreRevision());
+        }
     }
 
     private static void putText(ByteBuffer out, byte[] text) {
@@ -138,7 +143,8 @@ final class LedgerCodec {
         ShardId shard = new ShardId(in.getInt());
         int incarnation = in.getInt();
         GroupId group = new GroupId(new UUID(in.getLong(), in.getLong()));
-        LedgerEntry.State state = LedgerEntry.State.ofNumber(in.get());
+        int stateAndFlag = Byte.toUnsignedInt(in.get());
+        LedgerEntry.State state = LedgerEntry.State.ofNumber(stateAndFlag & ~STATE_FLAG_RESTORE);
         int level = in.getInt();
         long replicaEpoch = in.getLong();
         long managerTerm = in.getLong();
@@ -147,7 +153,18 @@ final class LedgerCodec {
         long floor = in.getLong();
         String reason = getText(in);
         return new LedgerEntry(
-                shard, group, incarnation, state, replicaEpoch, managerTerm, range, rangeEpoch, level, floor, reason);
+                shard,
+                group,
+                incarnation,
+                state,
+                replicaEpoch,
+                managerTerm,
+                range,
+                rangeEpoch,
+                level,
+                floor,
+                reason,
+                (stateAndFlag & STATE_FLAG_RESTORE) == 0 ? 0 : in.getLong());
     }
 
     private static String getText(ByteBuffer in) {

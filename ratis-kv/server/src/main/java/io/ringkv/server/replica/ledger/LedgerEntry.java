@@ -21,6 +21,7 @@ import java.util.Objects;
  *     ends below has lost what was acknowledged. While it is JOINING: the index of a committed configuration that
  *     excludes it
  * @param reason why it is LOST; otherwise empty
+ * @param restoreRevision if not 0, the shard is created closed for a restore, at this revision
  */
 public record LedgerEntry(
         ShardId shard,
@@ -33,7 +34,8 @@ public record LedgerEntry(
         long rangeEpoch,
         int level,
         long committedFloor,
-        String reason) {
+        String reason,
+        long restoreRevision) {
     static final int MAX_REASON_CHARS = 500;
 
     /** A server's role in a group. */
@@ -102,6 +104,50 @@ public record LedgerEntry(
         }
     }
 
+    /** An entry of a shard that is not created for a restore. */
+    public LedgerEntry(
+            ShardId shard,
+            GroupId group,
+            int incarnation,
+            State state,
+            long replicaEpoch,
+            long managerTerm,
+            TokenRange range,
+            long rangeEpoch,
+            int level,
+            long committedFloor,
+            String reason) {
+        this(
+                shard,
+                group,
+                incarnation,
+                state,
+                replicaEpoch,
+                managerTerm,
+                range,
+                rangeEpoch,
+                level,
+                committedFloor,
+                reason,
+                0);
+    }
+
+    public LedgerEntry withRestoreRevision(long revision) {
+        return new LedgerEntry(
+                shard,
+                group,
+                incarnation,
+                state,
+                replicaEpoch,
+                managerTerm,
+                range,
+                rangeEpoch,
+                level,
+                committedFloor,
+                reason,
+                revision);
+    }
+
     /** The index that its log must reach. A joining replica may hold any prefix of the shard's log. */
     public long leastEnd() {
         return state == State.JOINING ? -1 : committedFloor;
@@ -127,7 +173,8 @@ public record LedgerEntry(
                 rangeEpoch,
                 level,
                 committedFloor,
-                newReason);
+                newReason,
+                restoreRevision);
     }
 
     /** Returns a copy with this floor, unless the current one is higher. */
@@ -143,7 +190,8 @@ public record LedgerEntry(
                 rangeEpoch,
                 level,
                 Math.max(committedFloor, index),
-                reason);
+                reason,
+                restoreRevision);
     }
 
     /** Returns a copy with this epoch and term, unless the current ones are higher. */
@@ -159,7 +207,8 @@ public record LedgerEntry(
                 rangeEpoch,
                 level,
                 committedFloor,
-                reason);
+                reason,
+                restoreRevision);
     }
 
     /** Whether the replica exists or is being created. */

@@ -46,6 +46,20 @@ class LedgerCodecTest {
     }
 
     @Test
+    void keepsTheRestoreRevisionThroughChangesOfState() throws LedgerDamagedException {
+        LedgerEntry closed = entry(9, LedgerEntry.State.PREPARED)
+                .withRestoreRevision(1L << 40)
+                .withState(LedgerEntry.State.MEMBER, "")
+                .withFloor(7)
+                .withEpoch(8, 9);
+
+        Ledger read = LedgerCodec.decode(LedgerCodec.encode(ledger().with(closed)));
+
+        assertThat(closed.restoreRevision()).isEqualTo(1L << 40);
+        assertThat(read).isEqualTo(ledger().with(closed));
+    }
+
+    @Test
     void stillReadsTheFirstFormat() throws LedgerDamagedException {
         // Written by the first release: manager term 9, boot id "boot-1", stopped cleanly, one member.
         String golden = "524b4c47000100010000000000000009" + "0006626f6f742d31" + "00000001" + "0000000200000002"

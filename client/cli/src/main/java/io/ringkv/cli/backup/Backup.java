@@ -1,0 +1,117 @@
+package io.ringkv.cli.backup;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.ringkv.cli.Console;
+import io.ringkv.cli.output.Sizes;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Entry;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.function.ObjIntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** A backup directory whose files were all found complete and intact. Thread-safe. */
+public final class Backup {
+    static final String USERS_FILE = "users.data";
+
+    private final Path directory;
+    private final Manifest manifest;
+    private final AccessRules users;
+
+    private Backup(Path directory, Manifest manifest, AccessRules users) {
+        this.directory = directory;
+        this.manifest = manifest;
+        this.users = users;
+    }
+
+    /**
+     * Reads every file and compares it with the manifest.
+     *
+     * @throws RingKvException {@code BACKUP_INCOMPLETE}, {@code BACKUP_DAMAGED} or {@code BACKUP_UNSUPPORTED}, which
+     *     names the file
+     */
+    public static Backup check(Path directory, Progress progress) {
+        if (!Files.isDirectory(directory)) {
+            throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                    .sentence(directory + (Files.exists(directory) ? " is not a directory" : " does not exist"))
+                    .advice("Name a directory that ringkv backup create has written")
+                    .build();
+        }
+        Path manifestFile = directory.resolve(Manifest.FILE);
+        Manifest manifest = Manifest.decode(BackupFiles.readSmall(manifestFile), manifestFile);
+        Backup backup = new Backup(directory, manifest, readUsers(directory.resolve(USERS_FILE), manifest));
+        progress.begin("Checking", manifest.fileBytes());
+        Waits.inParallel(manifest.shards(), shard -> backup.checkShard(shard, progress));
+        return backup;
+    }
+
+    private static AccessRules readUsers(Path file, Manifest manifest) {
+        if (manifest.usersChecksum().isEmpty()) {
+            return AccessRules.getDefaultInstance();
+        }
+        byte[] bytes = BackupFiles.readSmall(file);
+        if (!BackupFiles.checksum(bytes).equals(manifest.usersChecksum())) {
+            throw BackupFiles.damaged(file, "its checksum is not the one in the manifest");
+        }
+        try {
+            return AccessRules.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            throw BackupFiles.damaged(file, "it is malformed");
+        }
+    }
+
+    private RecordDigest checkShard(Manifest.Shard shard, Progress progress) {
+        RecordDigest[] found = {RecordDigest.EMPTY};
+        read(shard, (records, bytes) -> {
+            records.forEach(record -> found[0] = found[0].plus(record));
+            progress.add(records.size(), bytes);
+        });
+        if (!found[0].equals(shard.digest())) {
+            throw BackupFiles.damaged(
+                    fileOf(shard), "it has " + found[0] + ", and the manifest says " + shard.digest());
+        }
+        return found[0];
+    }
+
+    public Manifest manifest() {
+        return manifest;
+    }
+
+    /** The users and roles, of which there may be none. */
+    public AccessRules users() {
+        return users;
+    }
+
+    /** See {@link DataFile#read}. */
+    void read(Manifest.Shard shard, ObjIntConsumer<List<Entry>> chunks) {
+        DataFile.read(fileOf(shard), shard.fileBytes(), chunks);
+    }
+
+    private Path fileOf(Manifest.Shard shard) {
+        return directory.resolve(Manifest.Shard.fileName(shard.id()));
+    }
+
+    /** The JSON fields that describe a backup. */
+    public static Map<String, @Nullable Object> describe(Manifest manifest) {
+        Map<String, @Nullable Object> document = Console.document();
+        document.put("backup", manifest.id());
+        document.put("cluster", manifest.cluster().toString());
+        document.put("createdAt", manifest.created().toString());
+        document.put("shards", manifest.shards().size());
+        document.put("records", manifest.digest().records());
+        document.put("bytes", manifest.fileBytes());
+        document.put("digest", manifest.digest().hex());
+        document.put("users", !manifest.usersChecksum().isEmpty());
+        return document;
+    }
+
+    /** For example {@code 1 000 records (1.5 MiB), digest 12ab...}. */
+    public static String summarize(Manifest manifest) {
+        return Sizes.count(manifest.digest().records()) + " records (" + Sizes.bytes(manifest.fileBytes())
+                + "), digest " + manifest.digest().hex();
+    }
+}

@@ -1,0 +1,57 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.cli.ClientCommand;
+import io.ringkv.cli.Console;
+import io.ringkv.cli.output.Sizes;
+import io.ringkv.client.RingKvClient;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code ringkv backup create DIR}. */
+@Command(
+        name = "create",
+        description = {
+            "Write one consistent state of the whole cluster to a directory, while it serves.",
+            "Writes pause briefly at the start. Only the owner can read the files, which are not encrypted."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv backup create /backups/monday",
+            "  ringkv backup verify /backups/monday",
+            "  ringkv cluster bootstrap --managers m1:8400 --restore /backups/monday"
+        })
+public final class BackupCreateCommand extends ClientCommand {
+    @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory.")
+    private Path directory = Path.of("");
+
+    @Override
+    protected Duration defaultTimeout() {
+        return Duration.ofSeconds(60);
+    }
+
+    @Override
+    protected int run(RingKvClient client, Console console) {
+        BackupWriter.Result result;
+        try (Progress progress = new Progress(context().errTerminal(), console::draw)) {
+            result = BackupWriter.write(Shards.of(client), directory, timeout(), progress);
+        }
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Backup.describe(result.manifest());
+            document.put("pausedMillis", result.pausedMillis());
+            document.put("leasedKeysLeftOut", result.leasedKeys());
+            console.document(document);
+            return 0;
+        }
+        console.line("Backed up " + Backup.summarize(result.manifest()));
+        console.line("Writes were paused for at most " + result.pausedMillis() + " ms.");
+        if (result.leasedKeys() > 0) {
+            console.line("Keys left out because they are attached to a lease: " + Sizes.count(result.leasedKeys()));
+        }
+        return 0;
+    }
+}

@@ -1,0 +1,60 @@
+package io.ringkv.cli.backup;
+
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.Consistency;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** Reaches the shards through a client. */
+record ClientShards(RingKvClient client) implements Shards {
+    private static final Duration MAX_TIMEOUT = Duration.ofMillis(Limits.MAX_REQUEST_TIMEOUT_MILLIS);
+
+    @Override
+    public ShardMap map() {
+        return Waits.result(client.shardMap());
+    }
+
+    @Override
+    public AccessRules users(Duration timeout) {
+        return new Users(client, capped(timeout)).read();
+    }
+
+    @Override
+    public void installUsers(AccessRules rules, Duration timeout) {
+        new Users(client, capped(timeout)).install(rules);
+    }
+
+    private static Duration capped(Duration timeout) {
+        return timeout.compareTo(MAX_TIMEOUT) < 0 ? timeout : MAX_TIMEOUT;
+    }
+
+    @Override
+    public CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout) {
+        boolean bulk = type == OperationType.OPERATION_TYPE_LOAD
+                || type == OperationType.OPERATION_TYPE_SCAN_AT
+                || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
+        OperationRequest request = new OperationRequest(
+                type,
+                body.toByteString(),
+                new OperationRequest.Target.Shard(shard),
+                Consistency.CONSISTENCY_LINEARIZABLE,
+                bulk,
+                capped(timeout));
+        return ShardCalls.of(client).call(request).thenApply(reply -> {
+            if (reply.getCode() != 0) {
+                throw RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0);
+            }
+            return reply;
+        });
+    }
+}

@@ -1,0 +1,273 @@
+package io.ringkv.cli.backup;
+
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_CUT;
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_HOLD;
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_RELEASE;
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_RETAIN;
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_AT;
+
+import com.google.common.collect.Streams;
+import com.google.protobuf.ByteString;
+import io.ringkv.client.Bytes;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.HoldOp;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.ScanOp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.LongFunction;
+import java.util.stream.IntStream;
+
+/**
+ * One revision of each shard, all of which were current at one instant. The shards keep these revisions readable until
+ * the cut is closed.
+ *
+ * <p>Invariant: at some instant, every shard had paused its writes at its revision and had no prepared transaction. A
+ * shard pauses from CUT until its hold ends, so it is enough that all have answered CUT before the first RELEASE is sent,
+ * and that each hold still stands at its RELEASE.
+ */
+public final class Cut implements AutoCloseable {
+    /** A shard ends a hold by itself after this time, so no call that needs the hold waits longer. */
+    private static final Duration HOLD_LIMIT = Duration.ofSeconds(2);
+
+    /** How long the first attempt keeps the other shards paused for a slow one. Each further attempt doubles it. */
+    private static final long FIRST_PATIENCE_MILLIS = 200;
+
+    private static final long DRAIN_POLL_MILLIS = 5;
+    private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);
+
+    /** A shard's part of the cut. */
+    public record Point(ShardId shard, TokenRange range, long revision, long shardTimeMillis) {}
+
+    private final Shards shards;
+    private final Duration timeout;
+    private final ScheduledExecutorService renewals = Executors.newSingleThreadScheduledExecutor();
+    private final ShardMap map;
+    private final List<Point> points;
+    private long patienceMillis = FIRST_PATIENCE_MILLIS;
+    private long pausedNanos;
+
+    private record Taken(ShardMap map, List<Point> points) {}
+
+    /**
+     * Takes a cut, in as many attempts as fit into the timeout.
+     *
+     * @param timeout also applies to each page of a scan
+     */
+    public static Cut take(Shards shards, Duration timeout) {
+        return new Cut(shards, timeout, RENEWAL_INTERVAL);
+    }
+
+    Cut(Shards shards, Duration timeout, Duration renewalInterval) {
+        this.shards = shards;
+        this.timeout = timeout;
+        Taken taken = Waits.retrying(timeout, Cut::mayPass, this::attempt);
+        this.map = taken.map();
+        this.points = taken.points();
+        long millis = renewalInterval.toMillis();
+        var unused = renewals.scheduleWithFixedDelay(this::renew, millis, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private static boolean mayPass(RingKvException failure) {
+        return Waits.isTransient(failure)
+                || failure.family() == ErrorFamily.STALE
+                || failure.code() == ErrorCode.HOLD_ENDED
+                || failure.code() == ErrorCode.RANGE_CHANGED;
+    }
+
+    private Taken attempt() {
+        ShardMap current = completeMap(shards);
+        List<ShardRecord> all = current.shards();
+        // While a shard has no leader, this waits without holding the others.
+        results(each(
+                all, i -> shards.call(all.get(i).id(), OPERATION_TYPE_RETAIN, RetainOp.getDefaultInstance(), timeout)));
+
+        List<CompletableFuture<Reply>> holds = each(all, i -> onHold(OPERATION_TYPE_HOLD, all.get(i), 0));
+        IntFunction<CompletableFuture<Reply>> release =
+                i -> holds.get(i).thenCompose(hold -> onHold(OPERATION_TYPE_RELEASE, all.get(i), hold.getRevision()));
+        List<Reply> held;
+        try {
+            held = results(holds);
+            for (int i = 0; i < all.size(); i++) {
+                awaitNoTransactions(all.get(i), held.get(i));
+            }
+        } catch (RuntimeException e) {
+            settle(each(all, release));
+            throw e;
+        }
+
+        long start = System.nanoTime();
+        List<CompletableFuture<Reply>> cuts = each(
+                all, i -> onHold(OPERATION_TYPE_CUT, all.get(i), held.get(i).getRevision()));
+        boolean allAnswered =
+                Waits.result(settled(cuts).completeOnTimeout(false, patienceMillis, TimeUnit.MILLISECONDS));
+        List<CompletableFuture<Reply>> releases = each(all, release);
+        settle(releases);
+        pausedNanos = Math.max(pausedNanos, System.nanoTime() - start);
+        try {
+            if (!allAnswered) {
+                String sentence = "A shard did not pause its writes within " + patienceMillis + " ms";
+                patienceMillis = Math.min(2 * patienceMillis, HOLD_LIMIT.toMillis());
+                throw new RingKvException(ErrorCode.UNAVAILABLE, sentence);
+            }
+            List<Reply> pinned = results(cuts);
+            results(releases);
+            return new Taken(current, each(all, i -> point(all.get(i), pinned.get(i))));
+        } catch (RuntimeException e) {
+            settle(each(
+                    all, i -> cuts.get(i).thenCompose(cut -> unpin(all.get(i).id(), cut.getRevision()))));
+            throw e;
+        }
+    }
+
+    private static Point point(ShardRecord shard, Reply cut) {
+        return new Point(shard.id(), shard.range(), cut.getRevision(), cut.getNumber());
+    }
+
+    /** Returns a map whose ranges cover the ring exactly once, and whose shards keep history. */
+    static ShardMap completeMap(Shards shards) {
+        ShardMap map = shards.map();
+        if (!map.isComplete()) {
+            throw RingKvException.builder(ErrorCode.UNAVAILABLE)
+                    .sentence("The shards are not placed yet")
+                    .advice("Start the servers that ringkv status is waiting for, and run the command again")
+                    .build();
+        }
+        if (map.activeLevel() < FeatureLevel.TRANSACTIONS) {
+            throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                    .sentence("Backups and snapshots need feature level 2, and the cluster is at level "
+                            + map.activeLevel())
+                    .advice("Run ringkv cluster upgrade")
+                    .build();
+        }
+        return map;
+    }
+
+    /** Ends with {@code HOLD_ENDED} if the shard's prepared transactions outlast the hold. */
+    private void awaitNoTransactions(ShardRecord shard, Reply hold) {
+        long prepared = hold.getNumber();
+        while (prepared > 0) {
+            Waits.sleep(DRAIN_POLL_MILLIS);
+            prepared = Waits.result(onHold(OPERATION_TYPE_HOLD, shard, hold.getRevision()))
+                    .getNumber();
+        }
+    }
+
+    private CompletableFuture<Reply> onHold(OperationType type, ShardRecord shard, long name) {
+        HoldOp body = HoldOp.newBuilder()
+                .setName(name)
+                .setRange(ShardMapMessages.toMessage(shard.range()))
+                .build();
+        return shards.call(shard.id(), type, body, HOLD_LIMIT);
+    }
+
+    private CompletableFuture<Reply> unpin(ShardId shard, long revision) {
+        return shards.call(
+                shard,
+                OPERATION_TYPE_RETAIN,
+                RetainOp.newBuilder().setUnpin(revision).build(),
+                HOLD_LIMIT);
+    }
+
+    private void renew() {
+        forEachPin(revision -> RetainOp.newBuilder().setPin(revision).build(), timeout);
+    }
+
+    /** Failures are ignored: a pin lapses by itself, and a scan reports it if history is then missing. */
+    private void forEachPin(LongFunction<RetainOp> operation, Duration wait) {
+        ShardMap current = shards.map();
+        List<CompletableFuture<Reply>> calls = new ArrayList<>();
+        for (Point point : points) {
+            for (ShardRecord shard : current.shards()) {
+                // Both halves of a split shard have its pin.
+                if (point.range().contains(shard.range())) {
+                    calls.add(shards.call(shard.id(), OPERATION_TYPE_RETAIN, operation.apply(point.revision()), wait));
+                }
+            }
+        }
+        settle(calls);
+    }
+
+    /** The shard map at the cut. */
+    public ShardMap map() {
+        return map;
+    }
+
+    public List<Point> points() {
+        return points;
+    }
+
+    /** An upper bound on the pause of writes: from the first CUT to the last RELEASE, in the longest attempt. */
+    public long pausedMillis() {
+        return (pausedNanos + 999_999) / 1_000_000;
+    }
+
+    /** All entries of one point, in key order. */
+    Iterator<Entry> scan(Point point) {
+        return new RangeScan(shards, OPERATION_TYPE_SCAN_AT, List.of(point), ScanOp.getDefaultInstance(), timeout);
+    }
+
+    /** The requested keys of all shards in order, as they were at the cut. */
+    public Iterator<KeyValue> scan(ScanRequest request) {
+        long limit = request.limit() == 0 ? Long.MAX_VALUE : request.limit();
+        ScanOp bounds = ScanOp.newBuilder()
+                .setStart(ByteString.copyFrom(request.start().asByteBuffer()))
+                .setEnd(ByteString.copyFrom(request.end().asByteBuffer()))
+                .setPrefix(ByteString.copyFrom(request.prefix().asByteBuffer()))
+                .setLimit((int) Math.min(limit, request.pageEntries()))
+                .setKeysOnly(request.keysOnly())
+                .build();
+        return Streams.stream(new RangeScan(shards, OPERATION_TYPE_SCAN_AT, points, bounds, timeout))
+                .limit(limit)
+                .map(entry -> new KeyValue(
+                        Bytes.wrap(entry.getKey().toByteArray()),
+                        Bytes.wrap(entry.getValue().toByteArray()),
+                        entry.getCreateRevision(),
+                        entry.getModRevision(),
+                        entry.getVersion()))
+                .iterator();
+    }
+
+    @Override
+    public void close() {
+        renewals.shutdownNow();
+        forEachPin(revision -> RetainOp.newBuilder().setUnpin(revision).build(), HOLD_LIMIT);
+    }
+
+    private static <T> List<T> each(List<ShardRecord> all, IntFunction<T> function) {
+        return IntStream.range(0, all.size()).mapToObj(function).toList();
+    }
+
+    private static List<Reply> results(List<CompletableFuture<Reply>> calls) {
+        return calls.stream().map(Waits::result).toList();
+    }
+
+    /** Completes with true when every call has succeeded or failed. */
+    private static CompletableFuture<Boolean> settled(List<CompletableFuture<Reply>> calls) {
+        return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new)).handle((none, failure) -> true);
+    }
+
+    private static void settle(List<CompletableFuture<Reply>> calls) {
+        Waits.result(settled(calls));
+    }
+}

@@ -1,0 +1,39 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.cli.output.ProgressLine;
+import java.util.function.Consumer;
+
+/** Shows the progress of one step after another. Thread-safe. */
+public final class Progress implements AutoCloseable {
+    private final boolean terminal;
+    private final Consumer<String> print;
+    private ProgressLine line;
+    private long records;
+    private long bytes;
+
+    /** Creates one whose {@code print} must print text verbatim. */
+    public Progress(boolean terminal, Consumer<String> print) {
+        this.terminal = terminal;
+        this.print = print;
+        this.line = new ProgressLine(terminal, print);
+    }
+
+    /** @param totalBytes 0 if unknown */
+    synchronized void begin(String verb, long totalBytes) {
+        line.end();
+        line = new ProgressLine(verb, totalBytes, terminal, System.nanoTime(), print);
+        records = 0;
+        bytes = 0;
+    }
+
+    synchronized void add(long moreRecords, long moreBytes) {
+        records += moreRecords;
+        bytes += moreBytes;
+        line.update(records, bytes, System.nanoTime());
+    }
+
+    @Override
+    public synchronized void close() {
+        line.end();
+    }
+}

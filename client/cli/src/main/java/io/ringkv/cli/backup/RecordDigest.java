@@ -1,0 +1,50 @@
+package io.ringkv.cli.backup;
+
+import com.google.common.hash.Hashing;
+import io.ringkv.rpc.Entry;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+
+/**
+ * The number of records in a set, and a digest of them that does not depend on their order. It is part of the backup
+ * format; see docs/formats.md.
+ */
+public record RecordDigest(long records, long high, long low) {
+    static final RecordDigest EMPTY = new RecordDigest(0, 0, 0);
+
+    /** @param hex as {@link #hex} returns it */
+    static RecordDigest of(long records, String hex) {
+        return new RecordDigest(
+                records, HexFormat.fromHexDigitsToLong(hex, 0, 16), HexFormat.fromHexDigitsToLong(hex.substring(16)));
+    }
+
+    /** @param record with the remaining TTL as its expiry */
+    RecordDigest plus(Entry record) {
+        ByteBuffer hash = ByteBuffer.wrap(Hashing.murmur3_128()
+                .newHasher()
+                .putLong(record.getCreateRevision())
+                .putLong(record.getModRevision())
+                .putLong(record.getVersion())
+                .putLong(record.getExpiresAt())
+                .putLong(record.getKey().size())
+                .putBytes(record.getKey().asReadOnlyByteBuffer())
+                .putBytes(record.getValue().asReadOnlyByteBuffer())
+                .hash()
+                .asBytes());
+        return new RecordDigest(records + 1, high + hash.getLong(0), low + hash.getLong(Long.BYTES));
+    }
+
+    RecordDigest plus(RecordDigest other) {
+        return new RecordDigest(records + other.records, high + other.high, low + other.low);
+    }
+
+    /** 32 hexadecimal digits. */
+    public String hex() {
+        return HexFormat.of().toHexDigits(high) + HexFormat.of().toHexDigits(low);
+    }
+
+    @Override
+    public String toString() {
+        return records + " records with digest " + hex();
+    }
+}

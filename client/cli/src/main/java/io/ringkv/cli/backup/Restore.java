@@ -1,0 +1,182 @@
+package io.ringkv.cli.backup;
+
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_END_RESTORE;
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_LOAD;
+import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_LOADED;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.rpc.EndRestoreOp;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.LoadOp;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.ScanOp;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Loads a backup into the closed shards of a cluster that was bootstrapped for it, verifies them, and opens them.
+ *
+ * <p>Invariant: no shard is open unless all shards were found to hold exactly the backup. So a run that finds an open
+ * shard only has to open the others, and any other run starts from the beginning, which is safe because LOAD is.
+ */
+public final class Restore {
+    /**
+     * The shard time at which a shard opens. TTLs count from there, and the time of a closed shard, which starts at 0,
+     * would need 34 years to reach it.
+     */
+    private static final long OPENING_TIME_MILLIS = 1L << 40;
+
+    /** The bytes of LOAD operations that may be unanswered, for all files together. */
+    private static final int WINDOW_BYTES = 16 << 20;
+
+    /** A small operation counts as this much, which bounds the number of unanswered operations. */
+    private static final int MIN_LOAD_BYTES = 64 << 10;
+
+    private final Backup backup;
+    private final Shards shards;
+    private final Duration timeout;
+    private final Progress progress;
+    private final ShardMap map;
+
+    /**
+     * Waits until the shards are placed.
+     *
+     * @param timeout of that wait, and of each request
+     */
+    public Restore(Backup backup, Shards shards, Duration timeout, Progress progress) {
+        this.backup = backup;
+        this.shards = shards;
+        this.timeout = timeout;
+        this.progress = progress;
+        this.map = Waits.retrying(timeout, Waits::isTransient, () -> Cut.completeMap(shards));
+    }
+
+    /**
+     * Does what earlier runs have left undone.
+     *
+     * @return false if all shards were open already
+     */
+    public boolean run() {
+        List<Boolean> closed = Waits.inParallel(map.shards(), this::isClosed);
+        if (!closed.contains(false)) {
+            if (!backup.manifest().usersChecksum().isEmpty()) {
+                shards.installUsers(backup.users(), timeout);
+            }
+            loadAndVerify();
+        }
+        EndRestoreOp open = EndRestoreOp.newBuilder()
+                .setShardTimeMillis(OPENING_TIME_MILLIS)
+                .build();
+        Waits.inParallel(
+                map.shards(),
+                shard -> Waits.result(shards.call(shard.id(), OPERATION_TYPE_END_RESTORE, open, timeout)));
+        return closed.contains(true);
+    }
+
+    private boolean isClosed(ShardRecord shard) {
+        try {
+            Waits.result(shards.call(shard.id(), OPERATION_TYPE_LOAD, LoadOp.getDefaultInstance(), timeout));
+            return true;
+        } catch (RingKvException e) {
+            if (e.code() == ErrorCode.RESTORE_ENDED) {
+                return false;
+            }
+            throw e;
+        }
+    }
+
+    /**
+     * Loads the records and reads them back. The shards stay closed.
+     *
+     * @throws RingKvException {@code RESTORE_MISMATCH}
+     */
+    public void loadAndVerify() {
+        Manifest manifest = backup.manifest();
+        progress.begin("Loading", manifest.fileBytes());
+        int windowBytes =
+                WINDOW_BYTES / Math.min(Waits.WORKERS, manifest.shards().size());
+        Waits.inParallel(manifest.shards(), file -> load(file, new Window(windowBytes)));
+        progress.begin("Verifying", manifest.fileBytes());
+        RecordDigest found =
+                Waits.inParallel(map.shards(), this::digest).stream().reduce(RecordDigest.EMPTY, RecordDigest::plus);
+        if (!found.equals(manifest.digest())) {
+            throw new RingKvException(
+                    ErrorCode.RESTORE_MISMATCH,
+                    "The new cluster has " + found + ", and the backup has " + manifest.digest());
+        }
+    }
+
+    private Manifest.Shard load(Manifest.Shard file, Window window) {
+        backup.read(file, (records, bytes) -> {
+            Map<ShardId, LoadOp.Builder> loads = new HashMap<>();
+            for (Entry record : records) {
+                ShardRecord owner = map.shardFor(KeyHash.token(record.getKey().toByteArray()));
+                loads.computeIfAbsent(Objects.requireNonNull(owner).id(), shard -> LoadOp.newBuilder())
+                        .addEntries(shiftExpiry(record, OPENING_TIME_MILLIS));
+            }
+            loads.forEach((shard, load) -> window.send(shard, load.build()));
+            progress.add(records.size(), bytes);
+        });
+        window.drainTo(0);
+        return file;
+    }
+
+    private RecordDigest digest(ShardRecord shard) {
+        List<Cut.Point> whole = List.of(new Cut.Point(shard.id(), shard.range(), 0, 0));
+        Iterator<Entry> entries =
+                new RangeScan(shards, OPERATION_TYPE_SCAN_LOADED, whole, ScanOp.getDefaultInstance(), timeout);
+        RecordDigest digest = RecordDigest.EMPTY;
+        while (entries.hasNext()) {
+            Entry entry = entries.next();
+            digest = digest.plus(shiftExpiry(entry, -OPENING_TIME_MILLIS));
+            progress.add(1, entry.getSerializedSize());
+        }
+        return digest;
+    }
+
+    private static Entry shiftExpiry(Entry entry, long millis) {
+        return entry.getExpiresAt() == 0
+                ? entry
+                : entry.toBuilder().setExpiresAt(entry.getExpiresAt() + millis).build();
+    }
+
+    /** The unanswered LOAD operations of one file. */
+    private final class Window {
+        private record Sent(CompletableFuture<Reply> reply, int bytes) {}
+
+        private final Deque<Sent> unanswered = new ArrayDeque<>();
+        private final int limitBytes;
+        private int bytes;
+
+        Window(int limitBytes) {
+            this.limitBytes = limitBytes;
+        }
+
+        void send(ShardId shard, LoadOp load) {
+            int size = Math.max(MIN_LOAD_BYTES, load.getSerializedSize());
+            drainTo(Math.max(0, limitBytes - size));
+            unanswered.add(new Sent(shards.call(shard, OPERATION_TYPE_LOAD, load, timeout), size));
+            bytes += size;
+        }
+
+        void drainTo(int mostBytes) {
+            while (bytes > mostBytes) {
+                Sent oldest = unanswered.removeFirst();
+                Waits.result(oldest.reply());
+                bytes -= oldest.bytes();
+            }
+        }
+    }
+}

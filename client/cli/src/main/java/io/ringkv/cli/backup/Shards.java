@@ -1,0 +1,34 @@
+package io.ringkv.cli.backup;
+
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** The shards of a cluster and its users, as backup and restore use them. Thread-safe. */
+public interface Shards {
+    /** The latest known shard map. */
+    ShardMap map();
+
+    /**
+     * Sends an operation that is safe to repeat to the shard's leader, with retries until the timeout.
+     *
+     * @return fails with a {@link io.ringkv.common.error.RingKvException} unless the reply's code is OK
+     */
+    CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout);
+
+    /** The users and roles, with their password hashes. */
+    AccessRules users(Duration timeout);
+
+    /** Installs users and roles into a cluster that has none, and returns once all servers enforce them. */
+    void installUsers(AccessRules rules, Duration timeout);
+
+    static Shards of(RingKvClient client) {
+        return new ClientShards(client);
+    }
+}

@@ -1,0 +1,59 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.AccessChange;
+import io.ringkv.rpc.AccessQuestion;
+import io.ringkv.rpc.AccessReport;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.Question;
+import java.time.Duration;
+import java.util.function.Supplier;
+
+/** Reads the users and roles of a cluster, and installs them into a new one. */
+record Users(RingKvClient client, Duration timeout) {
+    AccessRules read() {
+        return retrying(() -> report(true)).getRules();
+    }
+
+    /** Returns once all servers enforce the rules. Safe to repeat. */
+    void install(AccessRules rules) {
+        change(AccessChange.newBuilder().setInstall(rules));
+        if (rules.getEnabled()) {
+            awaitServers();
+            change(AccessChange.newBuilder().setSetEnabled(true));
+        }
+        awaitServers();
+    }
+
+    private void change(AccessChange.Builder change) {
+        ChangeRequest request =
+                ChangeRequest.newBuilder().setChangeAccess(change).build();
+        retrying(() -> Waits.result(client.admin().change(request, timeout)));
+    }
+
+    private void awaitServers() {
+        retrying(() -> {
+            AccessReport report = report(false);
+            if (report.getServersBehindCount() > 0) {
+                throw new RingKvException(
+                        ErrorCode.UNAVAILABLE,
+                        "The servers " + report.getServersBehindList() + " have not stored the users and roles yet");
+            }
+            return report;
+        });
+    }
+
+    private AccessReport report(boolean withHashes) {
+        Question question = Question.newBuilder()
+                .setAccess(AccessQuestion.newBuilder().setWithHashes(withHashes))
+                .build();
+        return Waits.result(client.admin().ask(question, timeout)).getAccess();
+    }
+
+    private <T> T retrying(Supplier<T> attempt) {
+        return Waits.retrying(timeout, Waits::isTransient, attempt);
+    }
+}

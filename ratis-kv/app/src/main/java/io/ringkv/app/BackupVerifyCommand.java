@@ -1,0 +1,116 @@
+package io.ringkv.app;
+
+import io.ringkv.cli.Console;
+import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.backup.Backup;
+import io.ringkv.cli.backup.Manifest;
+import io.ringkv.cli.backup.Progress;
+import io.ringkv.cli.backup.Restore;
+import io.ringkv.cli.backup.Shards;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.file.DurableFiles;
+import io.ringkv.testing.cluster.EmbeddedCluster;
+import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Implements {@code ringkv backup verify DIR}. */
+@Command(
+        name = "verify",
+        description = {
+            "Restore a backup into a temporary cluster in this process, and compare the digests.",
+            "Needs no running cluster. The temporary one keeps its data under TMPDIR, and is deleted afterwards."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv backup verify /backups/monday",
+            "  ringkv backup verify /backups/monday --files-only"
+        })
+public final class BackupVerifyCommand extends RingKvTask {
+    private static final int MAX_SHARDS = 8;
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    @Parameters(index = "0", paramLabel = "DIR", description = "The backup.")
+    private Path directory = Path.of("");
+
+    @Option(names = "--files-only", description = "Check the checksums and digests of the files, and restore nothing.")
+    private boolean filesOnly;
+
+    @Override
+    protected int run(Console console) throws IOException {
+        Manifest manifest;
+        try (Progress progress = new Progress(context().errTerminal(), console::draw)) {
+            Backup backup = Backup.check(directory, progress);
+            manifest = backup.manifest();
+            if (!filesOnly) {
+                restore(backup, progress);
+            }
+        }
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Backup.describe(manifest);
+            document.put("restored", !filesOnly);
+            console.document(document);
+        } else {
+            console.line(
+                    (filesOnly ? "The files are intact: " : "Restored and read back ") + Backup.summarize(manifest));
+            console.say("The backup is of cluster " + manifest.cluster() + " at " + manifest.created() + ".");
+        }
+        return 0;
+    }
+
+    private static void restore(Backup backup, Progress progress) throws IOException {
+        Manifest manifest = backup.manifest();
+        Path data = temporaryDirectory();
+        // The directory holds the backup's secrets, so it must not outlast an interrupted command.
+        Thread cleanup = new Thread(() -> deleteWhileInUse(data));
+        Runtime.getRuntime().addShutdownHook(cleanup);
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(1)
+                .withManagers(1)
+                .withShards(Math.min(MAX_SHARDS, manifest.shards().size()))
+                .withDirectory(data.resolve("cluster"));
+        try (EmbeddedCluster cluster =
+                EmbeddedCluster.startForRestore(options, manifest.id(), manifest.restoreRevision())) {
+            if (backup.users().getEnabled()) {
+                // Other users of this machine can reach the temporary cluster's ports.
+                cluster.enableAuthentication();
+            }
+            new Restore(backup, Shards.of(cluster.client()), TIMEOUT, progress).loadAndVerify();
+        } finally {
+            DurableFiles.deleteTree(data);
+            Runtime.getRuntime().removeShutdownHook(cleanup);
+        }
+    }
+
+    private static Path temporaryDirectory() {
+        try {
+            return Files.createTempDirectory("ringkv-verify-");
+        } catch (IOException e) {
+            throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
+                    .sentence("Cannot create a directory in " + System.getProperty("java.io.tmpdir"))
+                    .cause(e)
+                    .advice("Name a writable directory with TMPDIR")
+                    .build();
+        }
+    }
+
+    /** Renames the cluster's directory first, so that its running members can create no more files in it. */
+    private static void deleteWhileInUse(Path data) {
+        boolean unused = data.resolve("cluster")
+                .toFile()
+                .renameTo(data.resolve("deleted").toFile());
+        try {
+            DurableFiles.deleteTree(data);
+        } catch (IOException e) {
+            System.err.println("Cannot delete " + data + ": " + e);
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package io.ringkv.server.frontend;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.server.shard.ShardMeta;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Keeps users out of a shard that is closed for a restore, and the restore out of one that is open. A shard never closes
+ * again, so a read that has passed this check sees the whole backup.
+ */
+public final class RestoreCheck {
+    private RestoreCheck() {}
+
+    /** Why the shard does not serve this type of operation; null if it does. */
+    public static @Nullable Refusal check(OperationType type, ShardMeta meta) {
+        boolean needsClosed =
+                type == OperationType.OPERATION_TYPE_LOAD || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
+        if (needsClosed == meta.frozen() || type == OperationType.OPERATION_TYPE_END_RESTORE) {
+            return null;
+        }
+        return needsClosed
+                ? Refusal.of(ErrorCode.RESTORE_ENDED, "Shard " + meta.shard() + " is open to users")
+                : Refusal.of(
+                        ErrorCode.RESTORING, "Shard " + meta.shard() + " is closed until a backup is restored into it");
+    }
+}
