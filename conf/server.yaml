@@ -79,6 +79,30 @@
 # Environment: RINGKV_MEMORY_BUDGET
 #memory.budget: 0B
 
+# ---- cache ----
+
+# Heap for the read cache in front of the stores, capped at 3/16 of the memory budget. With 0, it is
+# 1/32 of the budget. Anything above that is taken from the write buffers.
+# Too small: more reads go to the store
+# Too large: smaller write buffers, so writes are slower
+# Value: a size such as 64KiB or 4MiB, 0B to 1TiB
+# Environment: RINGKV_CACHE_SIZE
+#cache.size: 0B
+
+# Number of sets in the read cache. It holds at most sets times ways records.
+# Too small: records are evicted although the cache has room
+# Too large: empty sets take memory
+# Value: a whole number, 1 to 16777216; in sets
+# Environment: RINGKV_CACHE_SETS
+#cache.sets: 16384
+
+# Number of records in each set of the read cache. 0 disables the cache.
+# Too small: frequently read keys evict each other
+# Too large: lookups are slower
+# Value: a whole number, 0 to 64; in records
+# Environment: RINGKV_CACHE_WAYS
+#cache.ways: 8
+
 # ---- batch ----
 
 # Maximum time that a write waits to share a log entry with other writes. It waits only if more

@@ -23,15 +23,23 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The steps from which transactions, watches and leases are composed. Their futures complete on the event loop. */
 final class Calls implements ShardCalls {
     static final Duration DEFAULT_TIMEOUT = Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS);
 
     private final ClientCore core;
+    private final @Nullable ClientCache cache;
 
-    Calls(ClientCore core) {
+    Calls(ClientCore core, @Nullable ClientCache cache) {
         this.core = core;
+        this.cache = cache;
+    }
+
+    /** Evicts the keys of a write from the client's cache, if it has one, before the result completes. */
+    <T> CompletableFuture<T> evicting(List<Bytes> keys, CompletableFuture<T> write) {
+        return cache == null ? write : cache.evictAfter(keys, write);
     }
 
     ClientCore core() {

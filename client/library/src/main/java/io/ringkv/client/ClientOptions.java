@@ -29,6 +29,7 @@ import java.util.Optional;
  *     its own
  * @param tls the files for TLS; if empty, the client sends plaintext
  * @param credentials what the client signs in with; if empty, it is anonymous or uses its certificate
+ * @param cache the cache for gets; if empty, there is none
  */
 public record ClientOptions(
         List<HostPort> endpoints,
@@ -39,7 +40,8 @@ public record ClientOptions(
         MeterRegistry meterRegistry,
         Optional<EventLoops> eventLoops,
         Optional<TlsOptions> tls,
-        Optional<Credentials> credentials) {
+        Optional<Credentials> credentials,
+        Optional<CacheOptions> cache) {
 
     /** The addresses of the first three servers of a local cluster. */
     public static final String DEFAULT_ENDPOINTS = "localhost:7400,localhost:7410,localhost:7420";
@@ -55,6 +57,7 @@ public record ClientOptions(
         Objects.requireNonNull(eventLoops, "eventLoops");
         Objects.requireNonNull(tls, "tls");
         Objects.requireNonNull(credentials, "credentials");
+        Objects.requireNonNull(cache, "cache");
         if (endpoints.isEmpty() || endpoints.size() > Limits.MAX_ENDPOINTS) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT,
@@ -74,7 +77,7 @@ public record ClientOptions(
         }
     }
 
-    /** Creates options without TLS and credentials. */
+    /** Creates options without TLS, credentials and cache. */
     public ClientOptions(
             List<HostPort> endpoints,
             int openRequestsMax,
@@ -91,6 +94,7 @@ public record ClientOptions(
                 software,
                 meterRegistry,
                 eventLoops,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
     }
@@ -117,6 +121,7 @@ public record ClientOptions(
         private Optional<EventLoops> eventLoops = Optional.empty();
         private Optional<TlsOptions> tls = Optional.empty();
         private Optional<Credentials> credentials = Optional.empty();
+        private Optional<CacheOptions> cache = Optional.empty();
 
         private Builder() {}
 
@@ -183,6 +188,12 @@ public record ClientOptions(
             return this;
         }
 
+        /** Turns on the cache for gets. */
+        public Builder cache(CacheOptions options) {
+            this.cache = Optional.of(options);
+            return this;
+        }
+
         /** Builds the options. */
         public ClientOptions build() {
             return new ClientOptions(
@@ -194,7 +205,8 @@ public record ClientOptions(
                     meterRegistry,
                     eventLoops,
                     tls,
-                    credentials);
+                    credentials,
+                    cache);
         }
     }
 }

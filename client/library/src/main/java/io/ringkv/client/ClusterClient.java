@@ -6,6 +6,7 @@ import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
@@ -42,11 +43,35 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     private final ClientCore core;
     private final Calls calls;
+    private final @Nullable ClientCache cache;
     private final BlockingRingKvClient blocking = new BlockingRingKvClient(this);
 
+    /** A client without a cache. A view for another user must be one, because cached entries are not checked for rights. */
     ClusterClient(ClientCore core) {
+        this(core, null);
+    }
+
+    private ClusterClient(ClientCore core, @Nullable ClientCache cache) {
         this.core = core;
-        this.calls = new Calls(core);
+        this.cache = cache;
+        this.calls = new Calls(core, cache);
+    }
+
+    static ClusterClient start(ClientOptions options) {
+        ClientCore core = ClientCore.start(options);
+        CacheOptions caching = options.cache().orElse(null);
+        if (caching == null) {
+            return new ClusterClient(core);
+        }
+        ClientCache cache =
+                new ClientCache(caching, options.meterRegistry(), core.loop().clock(), () -> {
+                    // Safe on any thread: the map is immutable, and its level never falls.
+                    ShardMap map = core.router().map();
+                    return map != null && map.activeLevel() >= FeatureLevel.TRANSACTIONS;
+                });
+        ClusterClient client = new ClusterClient(core, cache);
+        caching.watchedPrefix().ifPresent(prefix -> new CacheWatcher(client.calls, cache, prefix).start());
+        return client;
     }
 
     ClientCore core() {
@@ -60,10 +85,18 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     @Override
     public CompletableFuture<GetResult> get(Bytes key, ReadOptions options) {
-        Consistency consistency = options.consistency();
+        if (cache == null || options.metadataOnly()) {
+            return get(key, options, options.consistency(), 0);
+        }
+        core.checkOpen();
+        return cache.get(key, options.consistency(), (level, revision) -> get(key, options, level, revision));
+    }
+
+    private CompletableFuture<GetResult> get(
+            Bytes key, ReadOptions options, Consistency consistency, long cachedRevision) {
         OperationRequest request = new OperationRequest(
                 OperationType.OPERATION_TYPE_GET,
-                Operations.get(key, options.metadataOnly()),
+                Operations.get(key, options.metadataOnly(), cachedRevision),
                 Target.key(Operations.token(key)),
                 Operations.toMessage(consistency),
                 false,
@@ -78,7 +111,16 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
 
     @Override
     public CompletableFuture<PutResult> put(Bytes key, Bytes value, WriteOptions options) {
-        return write(OperationType.OPERATION_TYPE_PUT, Operations.put(key, value), key, options, Replies::put);
+        ByteString body = Operations.put(key, value);
+        // The result of an idempotency key may be that of an earlier put of another value.
+        if (cache == null
+                || options.expiry().isPresent()
+                || options.idempotencyKey().isPresent()) {
+            return write(OperationType.OPERATION_TYPE_PUT, body, key, options, Replies::put);
+        }
+        Target target = Target.key(Operations.token(key));
+        return cache.storeAfter(
+                key, value, write(OperationType.OPERATION_TYPE_PUT, body, target, options, Replies::put));
     }
 
     @Override
@@ -116,12 +158,13 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
                 .distinct()
                 .toList();
         Target target = new Target.Keys(Operations.token(first), otherTokens);
-        return write(OperationType.OPERATION_TYPE_BATCH, body, target, options, Replies::batch);
+        return calls.evicting(
+                batch.keys(), write(OperationType.OPERATION_TYPE_BATCH, body, target, options, Replies::batch));
     }
 
     private <T> CompletableFuture<T> write(
             OperationType type, ByteString body, Bytes key, WriteOptions options, Replies.Reader<T> reader) {
-        return write(type, body, Target.key(Operations.token(key)), options, reader);
+        return calls.evicting(List.of(key), write(type, body, Target.key(Operations.token(key)), options, reader));
     }
 
     private <T> CompletableFuture<T> write(

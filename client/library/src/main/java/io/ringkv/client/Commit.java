@@ -123,6 +123,14 @@ final class Commit {
 
     /** Commits. The future fails if the outcome is unknown, or if nothing could be sent. */
     static CompletableFuture<Outcome> run(Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout) {
+        List<Bytes> written = writes.stream()
+                .map(write -> Bytes.wrap(TxnMessages.keyOf(write.getItem()).toByteArray()))
+                .toList();
+        return calls.evicting(written, send(calls, checks, writes, timeout));
+    }
+
+    private static CompletableFuture<Outcome> send(
+            Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout) {
         return calls.withMap(timeout, map -> {
             Commit commit = new Commit(calls, map, checks, writes, timeout, false);
             return commit.others.isEmpty()

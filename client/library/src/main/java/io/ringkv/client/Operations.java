@@ -35,11 +35,12 @@ final class Operations {
         return KeyHash.token(key.array());
     }
 
-    static ByteString get(Bytes key, boolean metadataOnly) {
+    static ByteString get(Bytes key, boolean metadataOnly, long cachedRevision) {
         LimitChecks.checkKeyLength(key.size());
         return GetOp.newBuilder()
                 .setKey(view(key))
                 .setMetadataOnly(metadataOnly)
+                .setCachedRevision(cachedRevision)
                 .build()
                 .toByteString();
     }

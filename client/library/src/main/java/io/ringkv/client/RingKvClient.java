@@ -1,6 +1,5 @@
 package io.ringkv.client;
 
-import io.ringkv.client.wiring.ClientCore;
 import io.ringkv.client.wiring.LibraryVersions;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.shardmap.ShardMap;
@@ -46,7 +45,7 @@ public interface RingKvClient extends AutoCloseable {
      */
     static RingKvClient connect(ClientOptions options) {
         LibraryVersions.check();
-        return new ClusterClient(ClientCore.start(options));
+        return ClusterClient.start(options);
     }
 
     /**

@@ -27,10 +27,15 @@ public final class Samples {
 
     /** Adds one series of a gauge. */
     public void gauge(String name, String help, long value, String... labels) {
+        gauge(name, help, (double) value, labels);
+    }
+
+    /** Adds one series of a gauge that has fractions. */
+    public void gauge(String name, String help, double value, String... labels) {
         gauges.computeIfAbsent(name, first -> GaugeSnapshot.builder().name(name).help(help))
                 .dataPoint(GaugeSnapshot.GaugeDataPointSnapshot.builder()
                         .labels(Labels.of(labels))
-                        .value((double) value)
+                        .value(value)
                         .build());
     }
 

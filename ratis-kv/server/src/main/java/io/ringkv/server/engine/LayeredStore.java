@@ -70,7 +70,7 @@ final class LayeredStore implements RecordSource {
 
     @Override
     public byte @Nullable [] get(byte[] key) {
-        return layers.get(key);
+        return layers.getUncached(key);
     }
 
     /** Writes the changes of an entry. Readers see them as pending changes until this returns. */
@@ -94,14 +94,14 @@ final class LayeredStore implements RecordSource {
 
     private void writeBelowOverlay(byte[] key, byte[] record) {
         if (ChangeSet.isTombstone(record)) {
-            layers.store().store().remove(key);
+            layers.store().cached().remove(key);
         } else if (bufferDrain != null) {
-            layers.store().store().put(key, record);
+            layers.store().cached().put(key, record);
         } else if (layers.buffer().put(key, record)) {
             return;
         } else {
             refusedBytes += key.length + record.length;
-            layers.store().store().put(key, record);
+            layers.store().cached().put(key, record);
         }
         layers.buffer().remove(key);
     }
@@ -174,7 +174,7 @@ final class LayeredStore implements RecordSource {
         if (bufferDrain == null) {
             bufferDrain = layers.buffer().cursor(new byte[0]);
         }
-        if (copySlice(bufferDrain, records, layers.store().store()::put)) {
+        if (copySlice(bufferDrain, records, layers.store().cached()::put)) {
             budget.release(layers.buffer());
             layers = new Layers(null, new WriteBuffer(this::growBuffer), layers.store());
             bufferDrain = null;

@@ -17,15 +17,27 @@ record Layers(@Nullable WriteBuffer overlay, WriteBuffer buffer, StoreHandle sto
 
     /** The record of an internal key, or null. */
     byte @Nullable [] get(byte[] key) {
-        byte[] found = onHeap(key);
-        if (found == null) {
-            return store.store().get(key);
-        }
-        return ChangeSet.isTombstone(found) ? null : found;
+        byte[] found = buffered(key);
+        return found == null ? store.cached().get(key) : unlessDeleted(found);
+    }
+
+    /** Like {@link #get}, for applying entries: writes neither pay for filling the read cache nor displace what is read. */
+    byte @Nullable [] getUncached(byte[] key) {
+        byte[] found = buffered(key);
+        return found == null ? store.store().get(key) : unlessDeleted(found);
+    }
+
+    private static byte @Nullable [] unlessDeleted(byte[] record) {
+        return ChangeSet.isTombstone(record) ? null : record;
     }
 
     /** The record or tombstone of an internal key; null if only the store knows. */
     byte @Nullable [] onHeap(byte[] key) {
+        byte[] found = buffered(key);
+        return found != null ? found : store.cached().getIfCached(key);
+    }
+
+    private byte @Nullable [] buffered(byte[] key) {
         byte[] found = overlay == null ? null : overlay.get(key);
         return found != null ? found : buffer.get(key);
     }

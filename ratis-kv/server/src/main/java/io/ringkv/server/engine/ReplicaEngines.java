@@ -5,6 +5,7 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.CleanMarker;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ReplicaDirectory;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
@@ -34,6 +35,7 @@ public final class ReplicaEngines implements ShardEngines {
      * @param budget the heap that all write buffers share
      * @param settings engine limits
      * @param bootId the host's boot id, for the clean marker
+     * @param cache the read cache in front of all stores
      */
     public record Services(
             StoreProvider stores,
@@ -41,11 +43,23 @@ public final class ReplicaEngines implements ShardEngines {
             SnapshotPermit permit,
             WriteBufferBudget budget,
             EngineSettings settings,
-            String bootId) {
+            String bootId,
+            ReadCache cache) {
+
+        /** Services without a read cache. */
+        public Services(
+                StoreProvider stores,
+                Executor background,
+                SnapshotPermit permit,
+                WriteBufferBudget budget,
+                EngineSettings settings,
+                String bootId) {
+            this(stores, background, permit, budget, settings, bootId, ReadCache.OFF);
+        }
 
         /** Wraps a store in a reference-counted handle. */
         StoreHandle handle(ShardStore store, Path file) {
-            return new StoreHandle(store, file, background);
+            return new StoreHandle(store, file, background, cache);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ final class StoreHandle {
     private static final long EMPTY_FILE_BYTES = 2L << 20;
 
     private final ShardStore store;
+    private final ReadCache.CachedStore cached;
     private final Path file;
     private final Executor background;
 
@@ -42,8 +44,9 @@ final class StoreHandle {
     /**
      * @param background discards the store if its last user is not the owner, because that is slow for a large file
      */
-    StoreHandle(ShardStore store, Path file, Executor background) {
+    StoreHandle(ShardStore store, Path file, Executor background, ReadCache cache) {
         this.store = store;
+        this.cached = cache.inFrontOf(store);
         this.file = file;
         this.background = background;
     }
@@ -51,6 +54,11 @@ final class StoreHandle {
     /** The store; the caller must have acquired the handle. */
     ShardStore store() {
         return store;
+    }
+
+    /** The store behind the server's read cache. All writes must go this way. */
+    ReadCache.CachedStore cached() {
+        return cached;
     }
 
     Path file() {

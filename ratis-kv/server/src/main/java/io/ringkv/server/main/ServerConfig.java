@@ -16,6 +16,7 @@ import io.ringkv.server.disk.DiskWatermarks;
 import io.ringkv.server.frontend.FrontendSettings;
 import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.probe.ProbeSettings;
+import io.ringkv.server.storage.ReadCache;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
@@ -46,6 +47,7 @@ import java.util.function.Supplier;
  * @param disk disk usage at which writes that add data are rejected
  * @param gateway settings of the HTTP, JSON lines and Redis ports
  * @param tls the TLS settings
+ * @param cache the dimensions of the read cache
  * @param memory how this server divides its memory
  */
 public record ServerConfig(
@@ -72,7 +74,15 @@ public record ServerConfig(
         DiskWatermarks disk,
         GatewayConfig gateway,
         TlsConfig tls,
+        Cache cache,
         MemoryBudget memory) {
+    /** The dimensions of the read cache. Its size is 0 if it is off. */
+    public record Cache(int sets, int ways, long bytes) {
+        ReadCache create() {
+            return new ReadCache(sets, ways, bytes);
+        }
+    }
+
     /**
      * One stalled shard must not use up all of a stream's credit, so that the stream keeps working for other shards.
      */
@@ -169,7 +179,18 @@ public record ServerConfig(
                         config.get(ServerSettings.DISK_ENOUGH_FREE).bytes()),
                 GatewayConfig.of(config),
                 TlsConfig.of(config),
+                cache(config, memory),
                 memory);
+    }
+
+    long writeBufferBytes() {
+        return memory.writeBufferBytes(cache.bytes());
+    }
+
+    private static Cache cache(Config config, MemoryBudget memory) {
+        int ways = config.get(ServerSettings.CACHE_WAYS);
+        long bytes = memory.readCacheBytes(config.get(ServerSettings.CACHE_SIZE).bytes());
+        return new Cache(config.get(ServerSettings.CACHE_SETS), ways, ways == 0 ? 0 : bytes);
     }
 
     private static FrontendSettings frontend(Config config, MemoryBudget memory) {

@@ -5,6 +5,7 @@ import io.ringkv.rpc.FollowerReport;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.server.storage.ReadCache;
 import java.util.List;
 
 /** Derives a server's gauges from the reports that it also sends to the manager. There are no per-shard series. */
@@ -48,6 +49,18 @@ final class ServerMetrics {
         samples.gauge("ringkv_replicas_max", "Replicas that fit into the memory budget", memory.getReplicasMax());
         samples.gauge("ringkv_log_cache_bytes", "Memory used by cached log entries", memory.getLogCacheBytes());
         samples.gauge("ringkv_write_buffer_bytes", "Memory used by write buffers", memory.getWriteBufferBytes());
+    }
+
+    static void sample(Samples samples, ReadCache cache) {
+        long hits = cache.hits();
+        long misses = cache.misses();
+        samples.counter("ringkv_read_cache_hits_total", "Lookups that the read cache answered", hits);
+        samples.counter("ringkv_read_cache_misses_total", "Lookups that went past the read cache to a store", misses);
+        samples.gauge(
+                "ringkv_read_cache_hit_ratio",
+                "Hits among all lookups since the start",
+                (double) hits / Math.max(1, hits + misses));
+        samples.gauge("ringkv_read_cache_bytes", "Memory used by the read cache", cache.bytes());
     }
 
     private static String roleOf(ReplicaReport replica) {

@@ -80,6 +80,7 @@ import io.ringkv.server.replica.RatisReplicaHost;
 import io.ringkv.server.replica.ReplicaHostConfig;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.server.upkeep.ShardUpkeep;
@@ -138,6 +139,7 @@ public final class ServerProcess implements AutoCloseable {
     private final RatisReplicaHost host;
     private final DiskWatch disk;
     private final WriteBufferBudget writeBuffers;
+    private final ReadCache readCache;
     private final KvService kv;
     private final ManagerAgent agent;
     private final Health health = new Health();
@@ -173,7 +175,8 @@ public final class ServerProcess implements AutoCloseable {
         Listener peerListener = closing.add(Listener.listen(
                 "peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops, tls::securePeerPort));
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
-        this.writeBuffers = new WriteBufferBudget(config.memory().writeBufferBytes());
+        this.writeBuffers = new WriteBufferBudget(config.writeBufferBytes());
+        this.readCache = config.cache().create();
         this.host = startReplicas(identity, ports.raft());
         this.addresses = new ProcessAddresses(
                 advertised(clientListener.port()), advertised(peerListener.port()), advertised(host.port()));
@@ -276,7 +279,8 @@ public final class ServerProcess implements AutoCloseable {
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
                 writeBuffers,
                 EngineSettings.DEFAULTS,
-                config.bootIds().bootId()));
+                config.bootIds().bootId(),
+                readCache));
         return closing.add(RatisReplicaHost.start(
                 new ReplicaHostConfig(
                         identity.id(),
@@ -465,6 +469,7 @@ public final class ServerProcess implements AutoCloseable {
                 host.losses().size());
         requests.sample(samples);
         tls.sample(samples);
+        ServerMetrics.sample(samples, readCache);
         host.node().metrics().sample(samples);
         ServerMetrics.sample(
                 samples, host.reports(), new ProcessHeap(config.memory(), host, writeBuffers).use(), disk.isReadOnly());

@@ -1,5 +1,6 @@
 package io.ringkv.server.main;
 
+import io.ringkv.common.cache.SetAssociativeCache;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.ByteSize;
@@ -72,6 +73,30 @@ public final class ServerSettings {
             .withEffects(
                     "replicas are refused, and writes are slower",
                     "a process that needs heap for other things runs out of memory");
+
+    static final Setting<ByteSize> CACHE_SIZE = Setting.of(
+                    "cache.size",
+                    SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
+                    ByteSize.ofBytes(0),
+                    "Heap for the read cache in front of the stores, capped at 3/16 of the memory budget. With 0, it"
+                            + " is 1/32 of the budget. Anything above that is taken from the write buffers.")
+            .withEffects("more reads go to the store", "smaller write buffers, so writes are slower");
+
+    static final Setting<Integer> CACHE_SETS = Setting.of(
+                    "cache.sets",
+                    SettingTypes.integer(1, SetAssociativeCache.MAX_SETS),
+                    16_384,
+                    "Number of sets in the read cache. It holds at most sets times ways records.")
+            .withUnit("sets")
+            .withEffects("records are evicted although the cache has room", "empty sets take memory");
+
+    static final Setting<Integer> CACHE_WAYS = Setting.of(
+                    "cache.ways",
+                    SettingTypes.integer(0, SetAssociativeCache.MAX_WAYS),
+                    8,
+                    "Number of records in each set of the read cache. 0 disables the cache.")
+            .withUnit("records")
+            .withEffects("frequently read keys evict each other", "lookups are slower");
 
     static final Setting<Duration> LINGER = Setting.of(
                     "batch.linger",
@@ -324,6 +349,9 @@ public final class ServerSettings {
             ELECTION_TIMEOUT_MAX,
             FREE_SPACE_MIN,
             MEMORY_BUDGET,
+            CACHE_SIZE,
+            CACHE_SETS,
+            CACHE_WAYS,
             LINGER,
             ENTRY_OPERATIONS_MAX,
             ENTRY_BYTES_MAX,

@@ -11,7 +11,8 @@ package io.ringkv.server.memory;
  *   <li>2 for unanswered requests, and 2 for results that clients have not read yet;
  *   <li>2 for Ratis' records of unpurged log entries, which {@code SnapshotPressure} limits for the whole process;
  *   <li>1 for the log caches;
- *   <li>2 for everything else.
+ *   <li>2 for everything else, including half a sixteenth for the read cache. A larger cache takes the rest from the
+ *       write buffers.
  * </ul>
  *
  * <p>Each replica also has a log write buffer in direct memory. An eighth of the direct memory is left to the network.
@@ -63,6 +64,20 @@ public record MemoryBudget(long heapBytes, long directBytes) {
     /** The limit of all write buffers together. */
     public long writeBufferBytes() {
         return sixteenths(4);
+    }
+
+    /** The limit of all write buffers beside a read cache of this size. */
+    public long writeBufferBytes(long readCacheBytes) {
+        return writeBufferBytes() - Math.max(0, readCacheBytes - readCacheBytes(0));
+    }
+
+    /**
+     * The limit of the read cache.
+     *
+     * @param configuredBytes the setting {@code cache.size}; 0 for the default share
+     */
+    public long readCacheBytes(long configuredBytes) {
+        return configuredBytes == 0 ? sixteenths(1) / 2 : Math.min(configuredBytes, sixteenths(3));
     }
 
     /** The limit of all log caches together. */

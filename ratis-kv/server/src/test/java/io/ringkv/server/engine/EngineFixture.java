@@ -8,6 +8,7 @@ import io.ringkv.server.shard.OperationOutcome;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,6 +38,10 @@ final class EngineFixture implements AutoCloseable {
     final SnapshotPermit permit = new SnapshotPermit();
     final WriteBufferBudget budget;
     final RandomLog log;
+
+    /** Small, so that records are evicted and filled all the time. */
+    final ReadCache cache = new ReadCache(16, 4, 64 << 10);
+
     ShardFixture model = new ShardFixture();
     ReplicaEngines engines;
     ShardEngine engine;
@@ -65,7 +70,8 @@ final class EngineFixture implements AutoCloseable {
                 permit,
                 budget,
                 new EngineSettings(background == null ? 10 : 3, 10_000),
-                "boot-1"));
+                "boot-1",
+                cache));
         this.engine = open(position -> true);
     }
 

@@ -8,6 +8,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.MemoryStoreProvider;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class LayeredStoreTest {
 
     private final ShardStore store = new MemoryStoreProvider().create(Path.of("unused"));
-    private final StoreHandle handle = new StoreHandle(store, Path.of("unused"), Runnable::run);
+    private final StoreHandle handle = new StoreHandle(store, Path.of("unused"), Runnable::run, ReadCache.OFF);
     private final WriteBufferBudget budget = new WriteBufferBudget(1 << 20);
     private final LayeredStore layers = new LayeredStore(handle, budget, () -> {});
     private final NavigableMap<String, String> expected = new TreeMap<>();
@@ -156,7 +157,7 @@ class LayeredStoreTest {
             if (layers.layers().store().equals(handle)) {
                 ShardStore rebuilt = new MemoryStoreProvider().create(Path.of("unused"));
                 layers.unfreeze();
-                layers.exchangeStore(new StoreHandle(rebuilt, Path.of("unused"), Runnable::run));
+                layers.exchangeStore(new StoreHandle(rebuilt, Path.of("unused"), Runnable::run, ReadCache.OFF));
                 visible.rearrange(view(ChangeSet.EMPTY));
                 budget.reserve(budget.limitBytes());
                 put(1, 3);

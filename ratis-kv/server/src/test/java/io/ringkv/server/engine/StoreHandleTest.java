@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.server.storage.MemoryStoreProvider;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -18,7 +19,7 @@ class StoreHandleTest {
 
     private final ShardStore store = new MemoryStoreProvider().create(Path.of("unused"));
     private final Queue<Runnable> background = new ArrayDeque<>();
-    private final StoreHandle handle = new StoreHandle(store, Path.of("unused"), background::add);
+    private final StoreHandle handle = new StoreHandle(store, Path.of("unused"), background::add, ReadCache.OFF);
 
     @Test
     void storeIsDiscardedOnlyWhenTheLastUserLeaves() {

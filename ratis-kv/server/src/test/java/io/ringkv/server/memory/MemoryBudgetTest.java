@@ -40,6 +40,15 @@ class MemoryBudgetTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"0, 32, 256", "8, 8, 256", "100, 100, 188", "5000, 192, 96"})
+    void aReadCacheAboveItsShareShrinksTheWriteBuffers(long configured, long cache, long buffers) {
+        MemoryBudget budget = new MemoryBudget(1024 * MIB, 1);
+
+        assertThat(budget.readCacheBytes(configured * MIB)).isEqualTo(cache * MIB);
+        assertThat(budget.writeBufferBytes(cache * MIB)).isEqualTo(buffers * MIB);
+    }
+
+    @ParameterizedTest
     @CsvSource({"64, 7", "140, 26", "256, 55"})
     void replicasLeaveTheNetworkItsDirectMemoryInASmallContainer(long direct, int replicas) {
         assertThat(MemoryBudget.of(0, 1024 * MIB, direct * MIB).replicasMax()).isEqualTo(replicas);

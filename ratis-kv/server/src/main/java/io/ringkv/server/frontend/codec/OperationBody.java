@@ -37,6 +37,7 @@ public final class OperationBody {
     private long payloadBytes;
 
     private boolean valuesWanted = true;
+    private long cachedRevision;
     private boolean grows;
     private ScanFields scan = ScanFields.NONE;
     private @Nullable MessageBody parsed;
@@ -150,6 +151,11 @@ public final class OperationBody {
     /** Whether a read wants the values. */
     public boolean valuesWanted() {
         return valuesWanted;
+    }
+
+    /** Whether a GET wants the value that has this mod revision. */
+    public boolean valueWanted(long modRevision) {
+        return valuesWanted && modRevision != cachedRevision;
     }
 
     /** Whether the operation may increase the amount of stored data. */
@@ -323,6 +329,10 @@ public final class OperationBody {
                 case 2 -> {
                     seen = in.once(seen, SEEN_SECOND);
                     valuesWanted = in.varint() == 0;
+                }
+                case 3 -> {
+                    seen = in.once(seen, SEEN_THIRD);
+                    cachedRevision = in.varint();
                 }
                 default -> throw in.unknown();
             }

@@ -168,7 +168,7 @@ final class StoreRead {
                 ? EncodedReply::absent
                 : revision -> EncodedReply.found(
                                 new ReadResultWriter(
-                                        List.of(stored), read.body().valuesWanted(), null),
+                                        List.of(stored), read.body().valueWanted(stored.modRevision()), null),
                                 revision)
                         .withNumber(stored.expiresAt() == 0 ? 0 : read.replica().shardTimeMillis());
     }

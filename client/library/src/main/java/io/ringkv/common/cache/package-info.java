@@ -1,0 +1,5 @@
+/** The cache that both clients and servers use. See docs/cache.md. */
+@NullMarked
+package io.ringkv.common.cache;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,111 @@
+package io.ringkv.server.storage;
+
+import io.ringkv.common.cache.CacheKey;
+import io.ringkv.common.cache.SetAssociativeCache;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The write-through cache in front of all stores of a server. Only reads add records to it. Thread-safe.
+ *
+ * <p>Invariant: once a write has returned, the cache has the new record or none. The records of a discarded store are
+ * unreachable, and are evicted like any others.
+ */
+public final class ReadCache {
+    /** Caches nothing. */
+    public static final ReadCache OFF = new ReadCache(1, 0, 0);
+
+    private final SetAssociativeCache<byte[]> records;
+    private final boolean isOn;
+    private final AtomicLong stores = new AtomicLong();
+    private final LongAdder hits = new LongAdder();
+    private final LongAdder misses = new LongAdder();
+
+    /** @param ways the records per set; 0 turns the cache off */
+    public ReadCache(int sets, int ways, long maxBytes) {
+        this.isOn = ways > 0;
+        this.records = new SetAssociativeCache<>(sets, ways, isOn ? maxBytes : 0, record -> record.length);
+    }
+
+    /** Puts the cache in front of a store, which from now on must be written only through the result. */
+    public CachedStore inFrontOf(ShardStore store) {
+        return new CachedStore(store, stores.incrementAndGet());
+    }
+
+    /** Lookups that the cache answered. */
+    public long hits() {
+        return hits.sum();
+    }
+
+    /** Lookups that went to a store. */
+    public long misses() {
+        return misses.sum();
+    }
+
+    /** The estimated heap of the cached records. */
+    public long bytes() {
+        return records.bytes();
+    }
+
+    /** Reads and writes single records of one store, under the contract of {@link ShardStore}. */
+    public final class CachedStore {
+        private final ShardStore store;
+        private final long id;
+
+        private CachedStore(ShardStore store, long id) {
+            this.store = store;
+            this.id = id;
+        }
+
+        /** The record if it is cached, and otherwise null. Never touches the store. */
+        public byte @Nullable [] getIfCached(byte[] key) {
+            return isOn ? lookUp(new CacheKey(id, key)) : null;
+        }
+
+        /** The record, or null if there is none. */
+        public byte @Nullable [] get(byte[] key) {
+            if (!isOn) {
+                return store.get(key);
+            }
+            CacheKey slot = new CacheKey(id, key);
+            byte[] record = lookUp(slot);
+            if (record != null) {
+                return record;
+            }
+            misses.increment();
+            records.reserve(slot);
+            try {
+                record = store.get(key);
+                return record;
+            } finally {
+                byte[] read = record;
+                records.fill(slot, (cached, isReserved) -> isReserved ? read : cached);
+            }
+        }
+
+        public void put(byte[] key, byte[] record) {
+            store.put(key, record);
+            written(key, record);
+        }
+
+        public void remove(byte[] key) {
+            store.remove(key);
+            written(key, null);
+        }
+
+        private byte @Nullable [] lookUp(CacheKey slot) {
+            byte[] record = records.get(slot);
+            if (record != null) {
+                hits.increment();
+            }
+            return record;
+        }
+
+        private void written(byte[] key, byte @Nullable [] record) {
+            if (isOn) {
+                records.write(new CacheKey(id, key), cached -> cached == null ? null : record);
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package io.ringkv.server.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.server.storage.MemoryStoreProvider;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class EngineReadCacheTest {
+    @Test
+    void writesCacheNothingAndAReadPutsItsRecordOnTheHeap(@TempDir Path directory) throws Exception {
+        try (EngineFixture fixture =
+                new EngineFixture(directory, new MemoryStoreProvider(), EngineFixture.NO_BUDGET, 1, 10)) {
+            fixture.applyUpTo(200);
+            ShardReader reader = fixture.engine.reader();
+            StoredRecord first = reader.scan(new ScanRange(new byte[0], null, 1, 1_000, false))
+                    .records()
+                    .get(0);
+            assertThat(fixture.cache.misses()).isZero();
+            assertThat(reader.multiGetFromHeap(List.of(first.key()), Long.MAX_VALUE))
+                    .isNull();
+
+            assertThat(Reads.text(reader.get(first.key()))).isEqualTo(Reads.text(first));
+
+            assertThat(reader.multiGetFromHeap(List.of(first.key()), Long.MAX_VALUE))
+                    .extracting(Reads::text)
+                    .containsExactly(Reads.text(first));
+            assertThat(fixture.cache.hits()).isEqualTo(1);
+        }
+    }
+}

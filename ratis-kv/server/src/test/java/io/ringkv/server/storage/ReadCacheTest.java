@@ -1,0 +1,86 @@
+package io.ringkv.server.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+
+final class ReadCacheTest {
+    private static final byte[] KEY = {1};
+    private static final byte[] OLD = {2};
+    private static final byte[] NEW = {3};
+
+    private final ReadCache cache = new ReadCache(4, 2, 1 << 20);
+
+    /** Each runs after one read of a store, before the cache gets its result. */
+    private final Queue<Runnable> afterRead = new ArrayDeque<>();
+
+    private ReadCache.CachedStore storeWithOldRecord(ReadCache in) throws IOException {
+        ShardStore real = new MemoryStoreProvider().create(Path.of("unused"));
+        ReadCache.CachedStore store = in.inFrontOf((ShardStore) Proxy.newProxyInstance(
+                ShardStore.class.getClassLoader(), new Class<?>[] {ShardStore.class}, (proxy, method, args) -> {
+                    Object result = method.invoke(real, args);
+                    if (method.getName().equals("get") && !afterRead.isEmpty()) {
+                        afterRead.remove().run();
+                    }
+                    return result;
+                }));
+        store.put(KEY, OLD);
+        return store;
+    }
+
+    @Test
+    void readsFillAndWritesGoThrough() throws IOException {
+        ReadCache.CachedStore store = storeWithOldRecord(cache);
+        assertThat(store.getIfCached(KEY)).isNull();
+        assertThat(store.get(KEY)).isEqualTo(OLD);
+        assertThat(storeWithOldRecord(cache).getIfCached(KEY))
+                .as("another store")
+                .isNull();
+
+        store.put(KEY, NEW);
+        assertThat(store.getIfCached(KEY)).isEqualTo(NEW);
+        store.remove(KEY);
+        assertThat(store.get(KEY)).isNull();
+        assertThat(cache.hits()).isEqualTo(1);
+        assertThat(cache.misses()).isEqualTo(2);
+    }
+
+    @Test
+    void aReadThatAWriteOvertookCachesNothing() throws IOException {
+        ReadCache.CachedStore overwritten = storeWithOldRecord(cache);
+        afterRead.add(() -> overwritten.put(KEY, NEW));
+        assertThat(overwritten.get(KEY)).isEqualTo(OLD);
+        assertThat(overwritten.get(KEY)).isEqualTo(NEW);
+
+        ReadCache.CachedStore deleted = storeWithOldRecord(cache);
+        afterRead.add(() -> deleted.remove(KEY));
+        assertThat(deleted.get(KEY)).isEqualTo(OLD);
+        assertThat(deleted.get(KEY)).isNull();
+    }
+
+    @Test
+    void aFailedReadLeavesNoPlaceholder() throws IOException {
+        ReadCache.CachedStore store = storeWithOldRecord(cache);
+        afterRead.add(() -> {
+            throw new StoreException("damaged");
+        });
+        assertThatThrownBy(() -> store.get(KEY)).isInstanceOf(StoreException.class);
+
+        assertThat(store.get(KEY)).isEqualTo(OLD);
+        assertThat(store.getIfCached(KEY)).isEqualTo(OLD);
+    }
+
+    @Test
+    void noWaysTurnItOff() throws IOException {
+        ReadCache.CachedStore store = storeWithOldRecord(new ReadCache(4, 0, 1 << 20));
+
+        assertThat(store.get(KEY)).isEqualTo(OLD);
+        assertThat(store.getIfCached(KEY)).isNull();
+    }
+}
