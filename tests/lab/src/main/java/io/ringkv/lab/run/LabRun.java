@@ -2,7 +2,6 @@ package io.ringkv.lab.run;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -96,7 +95,8 @@ public final class LabRun {
             List<RingKvClient> clients = new ArrayList<>();
             try {
                 for (int i = 0; i < clientCount; i++) {
-                    clients.add(around.apply(RingKvClient.connect(ClientOptions.builder()
+                    clients.add(around.apply(RingKvClient.connect(plan.workload()
+                            .clientOptions()
                             .endpoints(endpoints)
                             .software("ringkv-lab")
                             .meterRegistry(metrics)

@@ -44,6 +44,22 @@ public enum Sabotage {
             return WrongReads.withEarlierRound();
         }
     },
+    /** A cached value survives the deletion and re-creation of its key. */
+    CACHE_BY_VERSION(
+            "a cached value is validated by the key's version instead of its revision",
+            runs(WorkloadKind.CACHED, "none", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongValidation.byVersion();
+        }
+    },
+    /** A replica that is behind confirms a cached value. */
+    CACHE_BEFORE_BARRIER("a cached value is validated before the read barrier", runs(WorkloadKind.CACHED, "none", 30)) {
+        @Override
+        public RingKvClient client(RingKvClient client) {
+            return WrongValidation.beforeBarrier(client);
+        }
+    },
     /** Writes are not durable. */
     NO_FSYNC(
             "a server does not fsync what it has written",

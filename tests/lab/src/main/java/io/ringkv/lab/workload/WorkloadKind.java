@@ -1,5 +1,7 @@
 package io.ringkv.lab.workload;
 
+import io.ringkv.client.CacheOptions;
+import io.ringkv.client.ClientOptions;
 import io.ringkv.common.shardmap.ShardMap;
 import java.util.List;
 import java.util.Locale;
@@ -11,6 +13,20 @@ public enum WorkloadKind {
         @Override
         Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
             return new RegisterWorkload(space, keys, callers);
+        }
+    },
+    /** Registers through the clients' caches. */
+    CACHED("like register, through the clients' validated caches: detects outdated cache entries") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return REGISTER.create(space, keys, groups, callers);
+        }
+
+        @Override
+        public ClientOptions.Builder clientOptions() {
+            // Small, so that entries are also evicted during their validation.
+            return ClientOptions.builder()
+                    .cache(CacheOptions.validated().withSets(4).withWays(4));
         }
     },
     /** Registers under the command line. */
@@ -130,6 +146,11 @@ public enum WorkloadKind {
     /** Whether connections of the clients are cut all the time, so that they have to send again what got no answer. */
     public boolean cutsConnections() {
         return false;
+    }
+
+    /** The options that its clients start from. */
+    public ClientOptions.Builder clientOptions() {
+        return ClientOptions.builder();
     }
 
     abstract Workload create(KeySpace space, List<String> keys, List<String> groups, int callers);
