@@ -24,6 +24,7 @@ import io.ringkv.cli.admin.ServerDrainCommand;
 import io.ringkv.cli.admin.ServerMaintenanceCommand;
 import io.ringkv.cli.admin.ServerRemoveCommand;
 import io.ringkv.cli.admin.ServerUndrainCommand;
+import io.ringkv.cli.admin.ShardSplitCommand;
 import io.ringkv.cli.backup.BackupCreateCommand;
 import io.ringkv.cli.cluster.BootstrapCommand;
 import io.ringkv.cli.compact.CompactCommand;
@@ -172,7 +173,10 @@ final class Commands {
                                 new LeaseListCommand())),
                 LazyCommand.group(
                         "backup", "Create and verify consistent backups.", () -> List.of(new BackupCreateCommand())),
-                LazyCommand.group("shard", "List the shards.", () -> List.of(new ShardListCommand())),
+                LazyCommand.group(
+                        "shard",
+                        "List the shards, or split one.",
+                        () -> List.of(new ShardListCommand(), new ShardSplitCommand())),
                 LazyCommand.group(
                         "recover",
                         "Recover shards that have permanently lost their majority, and acknowledge data loss.",

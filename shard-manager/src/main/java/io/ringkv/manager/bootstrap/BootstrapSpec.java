@@ -39,7 +39,8 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
             BootstrapRecord.checkNumber(addresses.size());
             ClusterSettings settings = ClusterSettings.of(
                             given.getExpectedServers(), given.getShards(), given.getReplicationFactor())
-                    .withRestore(given.getBackupId(), given.getRestoreRevision());
+                    .withRestore(given.getBackupId(), given.getRestoreRevision())
+                    .withAutoSplit(given.hasAutoSplit() ? given.getAutoSplit() : null);
             return new BootstrapSpec(addresses, settings, given);
         } catch (IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The requested cluster settings are not valid", e);
@@ -80,11 +81,15 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
         }
         if (differs(given.getExpectedServers(), settled.expectedServers())
                 || differs(given.getShards(), settled.shards())
+                || (given.hasAutoSplit() && given.getAutoSplit() != settled.startsWithAutoSplit())
                 || differs(given.getReplicationFactor(), settled.replicationFactor())) {
             throw exists(
                     bootstrapRecord,
                     settled.expectedServers() + " expected servers, " + settled.shards()
-                            + " shards and replication factor " + settled.replicationFactor());
+                            + " shards and replication factor " + settled.replicationFactor()
+                            + (given.hasAutoSplit()
+                                    ? ", auto-split " + (settled.startsWithAutoSplit() ? "on" : "off")
+                                    : ""));
         }
     }
 

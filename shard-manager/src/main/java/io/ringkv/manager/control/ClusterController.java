@@ -22,6 +22,8 @@ import io.ringkv.manager.control.reconcile.PlacementScheduler;
 import io.ringkv.manager.control.reconcile.PlacementStep;
 import io.ringkv.manager.control.reconcile.PlacementViews;
 import io.ringkv.manager.control.reconcile.ReplicaDeletionController;
+import io.ringkv.manager.control.split.Handovers;
+import io.ringkv.manager.control.split.SplitScheduler;
 import io.ringkv.manager.control.upgrade.UpgradeController;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.liveness.LivenessDetector;
@@ -80,6 +82,8 @@ public final class ClusterController {
     private final FailedReplicas failedReplicas;
     private final PlacementScheduler scheduler;
     private final UpgradeController upgrade;
+    private final Handovers handovers;
+    private final SplitScheduler splits;
     private ClusterState state;
 
     /** Indexes of the state that every heartbeat needs, rebuilt once per state change. */
@@ -126,6 +130,8 @@ public final class ClusterController {
                 heartbeats, detector::isHeard, settings.liveness().downMillis());
         this.scheduler =
                 new PlacementScheduler(heartbeats, observer, detector, settings, state, proposals, this::faultsOf);
+        this.handovers = new Handovers(heartbeats, this::isHealthy, proposals);
+        this.splits = new SplitScheduler(heartbeats, this::isHealthy, proposals, groups);
         sortOut();
     }
 
@@ -143,6 +149,10 @@ public final class ClusterController {
 
     public UpgradeController upgrade() {
         return upgrade;
+    }
+
+    public SplitScheduler splits() {
+        return splits;
     }
 
     public CatchUpTracker catchUp() {
@@ -287,6 +297,7 @@ public final class ClusterController {
                 .forEach(shard -> instructions.add(Instructions.handOver(shard)));
         instructions.addAll(upgrade.instructionsFor(server, shards, state, settings.instructionsMax()));
         instructions.addAll(Instructions.recoveries(server, shards, state, heartbeats));
+        instructions.addAll(handovers.instructionsFor(server, shards, state));
         instructions.addAll(operationController.instructionsFor(server));
         instructions.addAll(deletionController.instructionsFor(server, settings.instructionsMax()));
         instructions.addAll(consistencyChecker.instructionsFor(server));
@@ -322,6 +333,7 @@ public final class ClusterController {
         notices.addAll(upgrade.notices(state));
         notices.addAll(watch.notices());
         notices.addAll(scheduler.notices());
+        notices.addAll(splits.notices());
         notices.addAll(consistencyChecker.notices());
         return notices;
     }
@@ -352,6 +364,7 @@ public final class ClusterController {
         deletionController.tick();
         operationController.tick(nowMillis);
         scheduler.tick(nowMillis);
+        splits.tick(state, nowMillis, shard -> scheduler.isCalm(nowMillis) && !scheduler.isOnHold(shard, nowMillis));
     }
 
     /** Proposes what may follow from a heartbeat of this server. */
@@ -362,6 +375,7 @@ public final class ClusterController {
             decidePlacement();
             decideSettled();
             deletionController.reported(id, heartbeat);
+            handovers.reported(id, shardsOf.getOrDefault(id, List.of()));
             operationController.reported(id);
         }
     }
@@ -397,7 +411,9 @@ public final class ClusterController {
             placementWaitsFor = step.waitsFor();
             LOG.info("event=first-placement waits=\"{}\"", placementWaitsFor);
         }
-        if (step.command() != null && !upgrade.raiseBeforePlacement(state, nowMillis)) {
+        if (step.command() != null
+                && !upgrade.raiseBeforePlacement(state, nowMillis)
+                && !splits.turnOnBeforePlacement(state)) {
             proposals.propose("place", step.command());
         }
     }

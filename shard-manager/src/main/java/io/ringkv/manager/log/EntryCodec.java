@@ -38,12 +38,14 @@ import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.OrderDeletion;
 import io.ringkv.manager.state.command.PauseOperations;
 import io.ringkv.manager.state.command.PlaceShards;
+import io.ringkv.manager.state.command.PublishSplit;
 import io.ringkv.manager.state.command.RaiseLevel;
 import io.ringkv.manager.state.command.RecoverShard;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.manager.state.command.RegisterStandby;
 import io.ringkv.manager.state.command.RemoveServer;
 import io.ringkv.manager.state.command.SetReplicationFactor;
+import io.ringkv.manager.state.command.SetSplitPolicy;
 import io.ringkv.manager.state.command.SettleLeaders;
 import io.ringkv.manager.state.command.StartManagerChange;
 import io.ringkv.manager.state.command.StartOperation;
@@ -166,6 +168,8 @@ public final class EntryCodec {
                 RosterMessages.fromMessage(entry);
             case RECOVER_SHARD -> RecoveryMessages.fromMessage(entry.getRecoverShard());
             case CHANGE_ACCESS -> StateMessages.fromMessage(entry.getChangeAccess());
+            case PUBLISH_SPLIT -> SplitMessages.command(entry.getPublishSplit());
+            case SET_SPLIT_POLICY -> new SetSplitPolicy(SplitMessages.policy(entry.getSetSplitPolicy()));
             case COMMAND_NOT_SET ->
                 throw UnreadableLogException.unknown("a manager entry holds no command that this version knows");
         };
@@ -353,6 +357,17 @@ public final class EntryCodec {
         @Override
         public ManagerEntry.Builder recover(RecoverShard command) {
             return entry.setRecoverShard(RecoveryMessages.toMessage(command));
+        }
+
+        @Override
+        public ManagerEntry.Builder publishSplit(PublishSplit command) {
+            return entry.setPublishSplit(SplitMessages.toMessage(command.shard(), command.split())
+                    .setGroupId(IdMessages.toBytes(command.group())));
+        }
+
+        @Override
+        public ManagerEntry.Builder setSplitPolicy(SetSplitPolicy command) {
+            return entry.setSetSplitPolicy(SplitMessages.toMessage(command.policy()));
         }
     }
 }

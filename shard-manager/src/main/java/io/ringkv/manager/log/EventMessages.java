@@ -43,7 +43,9 @@ import io.ringkv.manager.state.event.ServerMarked;
 import io.ringkv.manager.state.event.ServerRegistered;
 import io.ringkv.manager.state.event.ServerRemoved;
 import io.ringkv.manager.state.event.ShardRecovered;
+import io.ringkv.manager.state.event.ShardSplit;
 import io.ringkv.manager.state.event.ShardsPlaced;
+import io.ringkv.manager.state.event.SplitPolicySet;
 import io.ringkv.manager.state.event.StandbyForgotten;
 import io.ringkv.manager.state.event.StandbyRegistered;
 
@@ -131,6 +133,8 @@ final class EventMessages {
                         IdMessages.managerId(message.getStandbyForgotten().getManagerId()));
             case MANAGERS_CHANGED -> RosterMessages.fromMessage(message.getManagersChanged());
             case SHARD_RECOVERED -> RecoveryMessages.fromMessage(message.getShardRecovered());
+            case SHARD_SPLIT -> SplitMessages.event(message.getShardSplit());
+            case SPLIT_POLICY_SET -> new SplitPolicySet(SplitMessages.policy(message.getSplitPolicySet()));
             case EVENT_NOT_SET ->
                 throw UnreadableLogException.unknown(
                         "event " + message.getNumber() + " is of a type that this version does not know");
@@ -300,6 +304,16 @@ final class EventMessages {
         @Override
         public ManagerEvent.Builder recovered(ShardRecovered event) {
             return message.setShardRecovered(RecoveryMessages.toMessage(event));
+        }
+
+        @Override
+        public ManagerEvent.Builder split(ShardSplit event) {
+            return message.setShardSplit(SplitMessages.toMessage(event.shard(), event.split()));
+        }
+
+        @Override
+        public ManagerEvent.Builder splitPolicySet(SplitPolicySet event) {
+            return message.setSplitPolicySet(SplitMessages.toMessage(event.policy()));
         }
     }
 }

@@ -9,6 +9,7 @@ import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.Requester;
+import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.operation.VoterConfiguration;
 import io.ringkv.manager.proto.StoredCleaning;
@@ -36,6 +37,9 @@ final class OperationMessages {
         operations.running().values().forEach(operation -> message.addRunning(toMessage(operation)));
         operations.finished().forEach(operation -> message.addFinished(toMessage(operation)));
         operations.deletions().forEach(deletion -> message.addCleanings(toMessage(deletion)));
+        if (!operations.splitPolicy().equals(SplitPolicy.INITIAL)) {
+            message.setSplitPolicy(SplitMessages.toMessage(operations.splitPolicy()));
+        }
         return message.build();
     }
 
@@ -53,7 +57,8 @@ final class OperationMessages {
                         .toList(),
                 message.getCleaningsList().stream()
                         .map(OperationMessages::fromMessage)
-                        .toList());
+                        .toList(),
+                message.hasSplitPolicy() ? SplitMessages.policy(message.getSplitPolicy()) : SplitPolicy.INITIAL);
     }
 
     static StoredOperation toMessage(Operation operation) {
@@ -84,8 +89,11 @@ final class OperationMessages {
     }
 
     static StoredOrder toMessage(OperationOrder order) {
-        return StoredOrder.newBuilder()
-                .setKind(kindMessage(order.kind()))
+        StoredOrder.Builder message = StoredOrder.newBuilder();
+        if (order.split() != null) {
+            message.setSplit(SplitMessages.toMessage(order.split()));
+        }
+        return message.setKind(kindMessage(order.kind()))
                 .setShard(order.shard().value())
                 .setSource(order.source() == null ? 0 : order.source().value())
                 .setTarget(order.target() == null ? 0 : order.target().value())
@@ -109,7 +117,8 @@ final class OperationMessages {
                 IdMessages.optionalServerId(message.getSource()),
                 IdMessages.optionalServerId(message.getTarget()),
                 message.getReason(),
-                requester);
+                requester,
+                message.hasSplit() ? SplitMessages.fromMessage(message.getSplit()) : null);
     }
 
     static StoredConfiguration toMessage(VoterConfiguration configuration) {
@@ -151,6 +160,7 @@ final class OperationMessages {
             case REPLACE_REPLICA -> StoredOperationKind.STORED_OPERATION_KIND_REPLACE_REPLICA;
             case ADD_REPLICA -> StoredOperationKind.STORED_OPERATION_KIND_ADD_REPLICA;
             case REMOVE_REPLICA -> StoredOperationKind.STORED_OPERATION_KIND_REMOVE_REPLICA;
+            case SPLIT -> StoredOperationKind.STORED_OPERATION_KIND_SPLIT;
             case TRANSFER_LEADER -> StoredOperationKind.STORED_OPERATION_KIND_TRANSFER_LEADER;
         };
     }
@@ -161,6 +171,7 @@ final class OperationMessages {
             case STORED_OPERATION_KIND_REPLACE_REPLICA -> OperationKind.REPLACE_REPLICA;
             case STORED_OPERATION_KIND_ADD_REPLICA -> OperationKind.ADD_REPLICA;
             case STORED_OPERATION_KIND_REMOVE_REPLICA -> OperationKind.REMOVE_REPLICA;
+            case STORED_OPERATION_KIND_SPLIT -> OperationKind.SPLIT;
             case STORED_OPERATION_KIND_TRANSFER_LEADER -> OperationKind.TRANSFER_LEADER;
             case STORED_OPERATION_KIND_UNSPECIFIED, UNRECOGNIZED -> throw unknown("kind");
         };
@@ -199,6 +210,9 @@ final class OperationMessages {
             case CLEAN -> StoredOperationStep.STORED_OPERATION_STEP_CLEAN;
             case UNDO_FENCE -> StoredOperationStep.STORED_OPERATION_STEP_UNDO_FENCE;
             case UNDO_SETTLE -> StoredOperationStep.STORED_OPERATION_STEP_UNDO_SETTLE;
+            case FENCE_SPLIT -> StoredOperationStep.STORED_OPERATION_STEP_FENCE_SPLIT;
+            case SPLIT -> StoredOperationStep.STORED_OPERATION_STEP_SPLIT;
+            case CREATE_CHILD -> StoredOperationStep.STORED_OPERATION_STEP_CREATE_CHILD;
         };
     }
 
@@ -214,6 +228,9 @@ final class OperationMessages {
             case STORED_OPERATION_STEP_CLEAN -> OperationStep.CLEAN;
             case STORED_OPERATION_STEP_UNDO_FENCE -> OperationStep.UNDO_FENCE;
             case STORED_OPERATION_STEP_UNDO_SETTLE -> OperationStep.UNDO_SETTLE;
+            case STORED_OPERATION_STEP_FENCE_SPLIT -> OperationStep.FENCE_SPLIT;
+            case STORED_OPERATION_STEP_SPLIT -> OperationStep.SPLIT;
+            case STORED_OPERATION_STEP_CREATE_CHILD -> OperationStep.CREATE_CHILD;
             case STORED_OPERATION_STEP_UNSPECIFIED, UNRECOGNIZED -> throw unknown("step");
         };
     }

@@ -27,8 +27,11 @@ public final class StateMessages {
 
     /** The message of settings, complete. */
     public static io.ringkv.rpc.ClusterSettings toMessage(ClusterSettings settings) {
-        return io.ringkv.rpc.ClusterSettings.newBuilder()
-                .setExpectedServers(settings.expectedServers())
+        io.ringkv.rpc.ClusterSettings.Builder message = io.ringkv.rpc.ClusterSettings.newBuilder();
+        if (settings.autoSplit() != null) {
+            message.setAutoSplit(settings.autoSplit());
+        }
+        return message.setExpectedServers(settings.expectedServers())
                 .setShards(settings.shards())
                 .setReplicationFactor(settings.replicationFactor())
                 .setBackupId(settings.backupId())
@@ -47,7 +50,8 @@ public final class StateMessages {
                 message.getShards(),
                 message.getReplicationFactor(),
                 message.getBackupId(),
-                message.getRestoreRevision());
+                message.getRestoreRevision(),
+                message.hasAutoSplit() ? message.getAutoSplit() : null);
     }
 
     /**

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A change of one shard's replicas or leader that takes several steps.
+ * A change of one shard's replicas, leader or range that takes several steps.
  *
  * @param number 1, 2, 3, … in the order of their start
  * @param order what it is to do
@@ -71,7 +71,16 @@ public record Operation(
         return status == OperationStatus.UNDOING
                 && switch (step) {
                     case TRANSFER_AWAY, FENCE_REMOVE, REMOVE -> true;
-                    case TRANSFER, FENCE_ADD, PREPARE, ADD, CLEAN, UNDO_FENCE, UNDO_SETTLE -> false;
+                    case TRANSFER,
+                            FENCE_ADD,
+                            PREPARE,
+                            ADD,
+                            CLEAN,
+                            UNDO_FENCE,
+                            UNDO_SETTLE,
+                            FENCE_SPLIT,
+                            SPLIT,
+                            CREATE_CHILD -> false;
                 };
     }
 
@@ -82,8 +91,8 @@ public record Operation(
     public boolean isHeldByPause() {
         return status == OperationStatus.RUNNING
                 && switch (step) {
-                    case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE -> true;
-                    case PREPARE, ADD, REMOVE, CLEAN, UNDO_FENCE, UNDO_SETTLE -> false;
+                    case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, FENCE_SPLIT -> true;
+                    case PREPARE, ADD, REMOVE, CLEAN, UNDO_FENCE, UNDO_SETTLE, SPLIT, CREATE_CHILD -> false;
                 };
     }
 
@@ -102,7 +111,7 @@ public record Operation(
                 possible.add(without(published, order.source()));
                 possible.add(without(published, order.target()));
             }
-            case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, PREPARE, CLEAN -> {
+            case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, PREPARE, CLEAN, FENCE_SPLIT, SPLIT, CREATE_CHILD -> {
                 // Every instruction sent so far is either fenced off or known to be complete.
             }
         }

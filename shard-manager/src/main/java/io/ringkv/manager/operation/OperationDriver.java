@@ -3,6 +3,7 @@ package io.ringkv.manager.operation;
 import io.ringkv.common.id.ServerId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +43,7 @@ public final class OperationDriver {
     /**
      * The next action.
      *
+     * @param seen the shard; at the step CREATE_CHILD, its child
      * @param elapsedMillis since the operation came to its present step, as far as this manager has seen
      * @param isPaused operations are to wait before their next change
      */
@@ -69,12 +71,21 @@ public final class OperationDriver {
             case REMOVE -> remove();
             case CLEAN -> clean();
             case UNDO_SETTLE -> settle();
+            case FENCE_SPLIT -> fence(fitness::flawOfSplit);
+            case SPLIT -> split();
+            case CREATE_CHILD ->
+                seen.leader() == null
+                        ? new OperationAction.Wait("a leader of the new shard")
+                        : new OperationAction.Advance(null);
         };
         boolean isWaiting = act instanceof OperationAction.Wait || act instanceof OperationAction.Instruct;
         if (isWaiting && operation.isReversing() && elapsedMillis >= limits.stepMillis()) {
             return undo(UndoGoal.FAIL, tooLong(limits.stepMillis(), act));
         }
-        if (!isWaiting || operation.status() != OperationStatus.RUNNING || operation.step() == OperationStep.CLEAN) {
+        if (!isWaiting
+                || operation.status() != OperationStatus.RUNNING
+                || operation.step() == OperationStep.CLEAN
+                || operation.step() == OperationStep.CREATE_CHILD) {
             return act;
         }
         String hopeless = hopeless();
@@ -114,13 +125,25 @@ public final class OperationDriver {
     /** Why going on makes no sense; null if it may. */
     private @Nullable String hopeless() {
         OperationOrder order = operation.order();
+        if (order.split() != null
+                && (seen.isContested() || committed.voters().stream().anyMatch(fitness::isDead))) {
+            return "The shard needs repair before it can be split.";
+        }
         if (seen.isGone(order.target())) {
             return "Server " + seen.name(order.target()) + ", the target, is down or was removed.";
         }
         ServerId source = order.source();
         boolean isAdding = switch (operation.step()) {
             case TRANSFER, FENCE_ADD, PREPARE, ADD -> true;
-            case TRANSFER_AWAY, FENCE_REMOVE, REMOVE, CLEAN, UNDO_FENCE, UNDO_SETTLE -> false;
+            case TRANSFER_AWAY,
+                    FENCE_REMOVE,
+                    REMOVE,
+                    CLEAN,
+                    UNDO_FENCE,
+                    UNDO_SETTLE,
+                    FENCE_SPLIT,
+                    SPLIT,
+                    CREATE_CHILD -> false;
         };
         if (isAdding && order.kind().changesVoters() && seen.isContested()) {
             return "The replicas of the shard differ: a new copy could give a diverged replica the majority.";
@@ -229,6 +252,25 @@ public final class OperationDriver {
                         operation.epoch(),
                         new ReplicaInstruction.Fence(),
                         "the fence of replica epoch " + operation.epoch());
+    }
+
+    private OperationAction split() {
+        LeaderObservation leader = seen.leader();
+        if (leader == null) {
+            return noLeader();
+        }
+        if (leader.isFencedPast(operation)) {
+            return overtaken(leader.fenceEpoch());
+        }
+        String unfit = fitness.flawOfSplit(leader);
+        return unfit != null
+                ? new OperationAction.Wait(unfit)
+                : new OperationAction.Instruct(
+                        leader.server(),
+                        operation.epoch(),
+                        new ReplicaInstruction.BeginSplit(
+                                Objects.requireNonNull(operation.order().split())),
+                        "the shard to log the split");
     }
 
     private OperationAction prepare() {

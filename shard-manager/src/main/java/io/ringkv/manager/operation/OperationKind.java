@@ -11,7 +11,9 @@ public enum OperationKind {
     /** One voter less. */
     REMOVE_REPLICA(true, false),
     /** Transfers leadership without changing the voters. The source is the leader at that time. */
-    TRANSFER_LEADER(false, true);
+    TRANSFER_LEADER(false, true),
+    /** Gives the lower half of the range to a new shard on the same servers. */
+    SPLIT(false, false);
 
     private final boolean hasSource;
     private final boolean hasTarget;
@@ -31,9 +33,9 @@ public enum OperationKind {
         return hasTarget;
     }
 
-    /** Whether it changes the voters, as opposed to who of them leads. */
+    /** Whether it changes the voters, as opposed to the leader or the range. */
     public boolean changesVoters() {
-        return this != TRANSFER_LEADER;
+        return this != TRANSFER_LEADER && this != SPLIT;
     }
 
     /** Whether a whole copy of the shard's data has to travel to the target. */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param target the server that gains a replica or the leadership, null if none does
  * @param reason why, as human-readable text: the rule and what is gained
  * @param requester who wants it
+ * @param split null unless it is a split
  */
 public record OperationOrder(
         OperationKind kind,
@@ -21,7 +22,8 @@ public record OperationOrder(
         @Nullable ServerId source,
         @Nullable ServerId target,
         String reason,
-        Requester requester) {
+        Requester requester,
+        @Nullable Split split) {
 
     /** Longest reason, in characters. */
     public static final int MAX_REASON_LENGTH = 1_000;
@@ -36,6 +38,10 @@ public record OperationOrder(
             throw new IllegalArgumentException(kind + ": source " + source + ", target " + target + " (expected: "
                     + (kind.hasSource() ? "a source" : "no source") + " and "
                     + (kind.hasTarget() ? "a target" : "no target") + ")");
+        }
+        if ((split != null) != (kind == OperationKind.SPLIT)) {
+            throw new IllegalArgumentException(
+                    kind + ": split " + split + " (expected: one for a split, and only then)");
         }
         if (source != null && source.equals(target)) {
             throw new IllegalArgumentException(kind + ": source and target are both " + source);
@@ -68,5 +74,21 @@ public record OperationOrder(
             throw new IllegalStateException(kind + " has no source");
         }
         return source;
+    }
+
+    /** An order that is not a split. */
+    public OperationOrder(
+            OperationKind kind,
+            ShardId shard,
+            @Nullable ServerId source,
+            @Nullable ServerId target,
+            String reason,
+            Requester requester) {
+        this(kind, shard, source, target, reason, requester, null);
+    }
+
+    /** An order to split a shard. */
+    public static OperationOrder split(ShardId shard, Split split, String reason, Requester requester) {
+        return new OperationOrder(OperationKind.SPLIT, shard, null, null, reason, requester, split);
     }
 }

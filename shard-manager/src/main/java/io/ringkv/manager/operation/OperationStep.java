@@ -24,7 +24,13 @@ public enum OperationStep {
     /** A fence under which nothing may be changed: whatever was sent before it is void. */
     UNDO_FENCE(true),
     /** What was staged ends, and a leader that has the fence says who votes. */
-    UNDO_SETTLE(false);
+    UNDO_SETTLE(false),
+    /** A fence under which the shard may be split. */
+    FENCE_SPLIT(true),
+    /** The leader logs the split. The step ends when the manager publishes both halves. */
+    SPLIT(false),
+    /** The voters create the new shard, and it elects a leader. It cannot be undone. */
+    CREATE_CHILD(false);
 
     private final boolean isFence;
 

@@ -17,13 +17,15 @@ import org.jspecify.annotations.Nullable;
  * @param running those that are not over, by number; at most one per shard
  * @param finished the latest of those that are over, in the order in which they ended
  * @param deletions replicas to be deleted, sorted by {@link PendingDeletion#ORDER}
+ * @param splitPolicy when the manager starts splits by itself
  */
 public record Operations(
         long started,
         boolean paused,
         SortedMap<Long, Operation> running,
         List<Operation> finished,
-        List<PendingDeletion> deletions) {
+        List<PendingDeletion> deletions,
+        SplitPolicy splitPolicy) {
 
     /** How many of those that are over are kept. Part of the replicated state: a change needs a new level. */
     public static final int FINISHED_KEPT = 100;
@@ -32,7 +34,8 @@ public record Operations(
     public static final int MAX_RUNNING = 1_000;
 
     /** None was ever started. */
-    public static final Operations NONE = new Operations(0, false, new TreeMap<>(), List.of(), List.of());
+    public static final Operations NONE =
+            new Operations(0, false, new TreeMap<>(), List.of(), List.of(), SplitPolicy.INITIAL);
 
     /** @throws IllegalArgumentException if one that is over is listed as running, or the other way round */
     public Operations {
@@ -98,14 +101,15 @@ public record Operations(
         } else {
             stillRunning.put(operation.number(), operation);
         }
-        return new Operations(Math.max(started, operation.number()), paused, stillRunning, over, deletions);
+        return new Operations(
+                Math.max(started, operation.number()), paused, stillRunning, over, deletions, splitPolicy);
     }
 
     /** The same with one more replica to be deleted; an older pending deletion of the same one is replaced. */
     public Operations with(PendingDeletion deletion) {
         List<PendingDeletion> all = new ArrayList<>(without(deletion.shard(), deletion.server()).deletions);
         all.add(deletion);
-        return new Operations(started, paused, running, finished, all);
+        return new Operations(started, paused, running, finished, all, splitPolicy);
     }
 
     /** The same without anything to be deleted of this shard at this server. */
@@ -113,7 +117,7 @@ public record Operations(
         List<PendingDeletion> others = deletions.stream()
                 .filter(deletion -> !deletion.isAt(shard, server))
                 .toList();
-        return new Operations(started, paused, running, finished, others);
+        return new Operations(started, paused, running, finished, others, splitPolicy);
     }
 
     /** The same without anything to be deleted at this server. */
@@ -121,7 +125,7 @@ public record Operations(
         List<PendingDeletion> others = deletions.stream()
                 .filter(deletion -> !deletion.server().equals(server))
                 .toList();
-        return new Operations(started, paused, running, finished, others);
+        return new Operations(started, paused, running, finished, others, splitPolicy);
     }
 
     /** The running operations that take from or give to this server, by number. */
@@ -134,6 +138,18 @@ public record Operations(
 
     /** The same, paused or not. */
     public Operations withPaused(boolean nowPaused) {
-        return new Operations(started, nowPaused, running, finished, deletions);
+        return new Operations(started, nowPaused, running, finished, deletions, splitPolicy);
+    }
+
+    public Operations withSplitPolicy(SplitPolicy policy) {
+        return new Operations(started, paused, running, finished, deletions, policy);
+    }
+
+    /** The running split, of which a cluster has at most one; null if there is none. */
+    public @Nullable Operation split() {
+        return running.values().stream()
+                .filter(operation -> operation.order().split() != null)
+                .findFirst()
+                .orElse(null);
     }
 }

@@ -42,4 +42,7 @@ public sealed interface ReplicaInstruction {
 
     /** The leader ends a change that is staged. */
     record EndStaging() implements ReplicaInstruction {}
+
+    /** The leader logs a split. */
+    record BeginSplit(Split split) implements ReplicaInstruction {}
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * ADD_REPLICA      FENCE_ADD, PREPARE, ADD
  * REMOVE_REPLICA   TRANSFER_AWAY, FENCE_REMOVE, REMOVE, CLEAN
  * TRANSFER_LEADER  TRANSFER
+ * SPLIT            FENCE_SPLIT, SPLIT, CREATE_CHILD
  * undone           UNDO_FENCE, UNDO_SETTLE, then as the voters turn out to be: CLEAN the target; or go on; or, when a move was
  *                  cancelled after the target had become a voter, TRANSFER_AWAY, FENCE_REMOVE, REMOVE, CLEAN of the target;
  *                  if that cannot be done either, UNDO_FENCE, UNDO_SETTLE, and the shard keeps a replica too many
@@ -45,7 +46,7 @@ public final class StepTransitions {
             Operation operation, CommittedShardState committed, @Nullable VoterConfiguration facts) {
         OperationOrder order = operation.order();
         return switch (operation.step()) {
-            case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, PREPARE -> {
+            case TRANSFER, TRANSFER_AWAY, FENCE_ADD, FENCE_REMOVE, PREPARE, FENCE_SPLIT, CREATE_CHILD -> {
                 OperationStep next = nextStep(order, operation.step(), committed.voters());
                 yield next == null
                         ? only(over(operation, OperationStatus.DONE))
@@ -60,9 +61,16 @@ public final class StepTransitions {
                         : changed(operation, committed, facts, without(committed.voters(), leaving), List.of(leaving));
             }
             case CLEAN -> only(cleaned(operation, committed));
+            case SPLIT -> null; // ended by splitPublished
             case UNDO_FENCE -> only(at(operation, OperationStep.UNDO_SETTLE, committed.reservedEpoch()));
             case UNDO_SETTLE -> facts == null ? null : settled(operation, committed, facts);
         };
+    }
+
+    /** A split whose halves are published. It goes on even if it was being undone, because the shard had applied it first. */
+    public static Operation splitPublished(Operation of) {
+        return copy(
+                of, OperationStatus.RUNNING, OperationStep.CREATE_CHILD, of.epoch(), of.attempt(), null, of.cause());
     }
 
     /**
@@ -90,7 +98,9 @@ public final class StepTransitions {
             Operation undone = undoing(operation, later, clipped);
             return only(needsFence ? at(undone, OperationStep.UNDO_FENCE, above.reservedEpoch()) : undone);
         }
-        if (operation.status().isOver() || operation.step() == OperationStep.CLEAN) {
+        if (operation.status().isOver()
+                || operation.step() == OperationStep.CLEAN
+                || operation.step() == OperationStep.CREATE_CHILD) {
             return null;
         }
         Operation undone = undoing(operation, goal, clipped);
@@ -203,6 +213,7 @@ public final class StepTransitions {
             case ADD_REPLICA -> OperationStep.FENCE_ADD;
             case REMOVE_REPLICA -> OperationStep.TRANSFER_AWAY;
             case TRANSFER_LEADER -> OperationStep.TRANSFER;
+            case SPLIT -> OperationStep.FENCE_SPLIT;
         };
     }
 
@@ -219,7 +230,8 @@ public final class StepTransitions {
             case TRANSFER_AWAY -> OperationStep.FENCE_REMOVE;
             case FENCE_REMOVE -> replaces ? OperationStep.PREPARE : OperationStep.REMOVE;
             case REMOVE -> replaces ? OperationStep.FENCE_ADD : OperationStep.CLEAN;
-            case CLEAN, UNDO_FENCE, UNDO_SETTLE -> null;
+            case FENCE_SPLIT -> OperationStep.SPLIT;
+            case CLEAN, UNDO_FENCE, UNDO_SETTLE, SPLIT, CREATE_CHILD -> null;
         };
     }
 

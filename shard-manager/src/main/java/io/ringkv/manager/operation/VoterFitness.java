@@ -2,6 +2,7 @@ package io.ringkv.manager.operation;
 
 import io.ringkv.common.id.ServerId;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -134,7 +135,7 @@ final class VoterFitness {
         return follower != null && follower.silentMillis() >= LONG_SILENT_MILLIS;
     }
 
-    private boolean isDead(ServerId voter) {
+    boolean isDead(ServerId voter) {
         ReplicaObservation observation = seen.replicas().get(voter);
         return observation != null && (observation.isGone() || observation.ledgerState() == ReportedLedgerState.LOST);
     }
@@ -179,5 +180,16 @@ final class VoterFitness {
         return follower.behindEntries() >= limits.voterBehindEntries()
                 ? "the replica at " + seen.name(voter) + " to catch up (" + follower.behindEntries() + " entries)"
                 : null;
+    }
+
+    /** What a split waits for; null if it may begin. It needs all voters, because each creates a replica of the new shard. */
+    @Nullable
+    String flawOfSplit(LeaderObservation leader) {
+        return committed.voters().stream()
+                .map(voter -> flawOf(leader, voter))
+                .filter(Objects::nonNull)
+                .findFirst()
+                .orElseGet(() ->
+                        flaw(leader, committed.voters(), committed.voters().size()));
     }
 }

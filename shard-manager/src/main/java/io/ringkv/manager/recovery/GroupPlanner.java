@@ -13,6 +13,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.log.SplitMessages;
 import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationKind;
@@ -21,6 +22,8 @@ import io.ringkv.manager.operation.OperationStatus;
 import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.Requester;
+import io.ringkv.manager.operation.Split;
+import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.operation.UndoGoal;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
@@ -31,6 +34,7 @@ import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.LedgerReplica;
+import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ServerLedger;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -239,18 +243,24 @@ final class GroupPlanner {
     /** Returns the operations that settle interrupted changes. */
     private Operations recoverShards(long floor) {
         SortedMap<ShardId, List<ShardEvidence.Entry>> entries = new TreeMap<>();
-        map.shards().forEach(record -> entries.put(record.id(), new ArrayList<>()));
+        SortedMap<ShardId, ShardRecord> records = recordsAfterSplits();
+        records.keySet().forEach(id -> entries.put(id, new ArrayList<>()));
         survey.ledgers()
                 .forEach((server, ledger) -> ledger.getReplicasList()
                         .forEach(replica -> entries.computeIfAbsent(
                                         IdMessages.shardId(replica.getReport().getShard()), first -> new ArrayList<>())
                                 .add(new ShardEvidence.Entry(server, replica))));
-        Operations operations =
-                new Operations(floor, survivor.operations().paused(), new TreeMap<>(), List.of(), List.of());
+        Operations operations = new Operations(
+                floor,
+                survivor.operations().paused(),
+                new TreeMap<>(),
+                List.of(),
+                List.of(),
+                survivor.operations().splitPolicy());
         Set<ServerId> strangers = new TreeSet<>();
         for (Map.Entry<ShardId, List<ShardEvidence.Entry>> each : entries.entrySet()) {
             ShardId id = each.getKey();
-            ShardEvidence evidence = new ShardEvidence(id, map.shard(id), each.getValue());
+            ShardEvidence evidence = new ShardEvidence(id, records.get(id), each.getValue());
             String blocker = evidence.blocker(this::label);
             if (blocker != null) {
                 blockers.add(blocker);
@@ -279,6 +289,33 @@ final class GroupPlanner {
             checkRing();
         }
         return operations;
+    }
+
+    /** The records of the shard map, and the halves of a split that a replica has applied since. */
+    private SortedMap<ShardId, ShardRecord> recordsAfterSplits() {
+        SortedMap<ShardId, ShardRecord> records = new TreeMap<>();
+        map.shards().forEach(record -> records.put(record.id(), record));
+        List<ReplicaReport> reports = survey.ledgers().values().stream()
+                .flatMap(ledger -> ledger.getReplicasList().stream())
+                .map(LedgerReplica::getReport)
+                .toList();
+        for (ReplicaReport report : reports) {
+            ShardRecord parent = records.get(IdMessages.shardId(report.getShard()));
+            Split split = parent == null || parent.incarnation() != report.getIncarnation()
+                    ? null
+                    : SplitMessages.unpublished(parent, report);
+            // A recovery of the shard that the map does not show has dropped the split.
+            if (parent != null
+                    && split != null
+                    && !records.containsKey(split.child())
+                    && reports.stream()
+                            .noneMatch(other -> other.getShard() == report.getShard()
+                                    && other.getIncarnation() > report.getIncarnation())) {
+                records.put(parent.id(), split.upperHalf(parent));
+                records.put(split.child(), split.lowerHalf(parent));
+            }
+        }
+        return records;
     }
 
     /** An addition that is being undone fences the shard and then accepts the voters with or without its target. */
@@ -325,6 +362,9 @@ final class GroupPlanner {
         if (!survivor.exists()) {
             notes.add("Without a survivor, a pause of operations, maintenance, and the drain of a DOWN server are"
                     + " forgotten.");
+        }
+        if (!survivor.exists() && map.activeLevel() >= SplitPolicy.FIRST_LEVEL) {
+            notes.add("Automatic splitting is off, with the default size; see ringkv cluster set.");
         }
         if (survivor.operations().paused()) {
             notes.add("Operations stay paused; ringkv op resume resumes them.");

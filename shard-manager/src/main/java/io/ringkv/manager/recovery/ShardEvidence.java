@@ -8,6 +8,7 @@ import io.ringkv.common.shardmap.ReplicaRole;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.rpc.LedgerReplica;
 import io.ringkv.rpc.LedgerState;
@@ -148,7 +149,9 @@ final class ShardEvidence {
             undecided = joining(voters);
         }
         boolean isBeingPlaced = differing.isEmpty() && undecided == null && isBeingPlaced(answering);
-        ShardRecord record = record(voters, isBeingPlaced ? ManagedShard.FIRST_EPOCH : floor);
+        boolean isNewChild = differing.isEmpty() && undecided == null && isNewChild();
+        ShardRecord record =
+                record(voters, isBeingPlaced ? ManagedShard.FIRST_EPOCH : isNewChild ? Split.CHILD_EPOCH : floor);
         int reached = current.stream()
                 .mapToInt(entry ->
                         Math.max(entry.report().getLevel(), entry.replica().getLevel()))
@@ -197,6 +200,14 @@ final class ShardEvidence {
                 && !current.stream().map(Entry::server).toList().containsAll(mapped.voters());
     }
 
+    /** Whether a split's child has never been fenced. It keeps its epoch, so that its other first voters can still create it. */
+    private boolean isNewChild() {
+        return mapped != null
+                && mapped.rangeEpoch() > ManagedShard.FIRST_EPOCH
+                && mapped.replicaEpoch() == Split.CHILD_EPOCH
+                && current.stream().allMatch(entry -> entry.report().getReplicaEpoch() <= Split.CHILD_EPOCH);
+    }
+
     private ShardRecord record(Set<ServerId> voters, long replicaEpoch) {
         List<ReplicaRecord> replicas = voters.stream()
                 .map(voter -> new ReplicaRecord(voter, ReplicaRole.VOTER))
@@ -205,13 +216,20 @@ final class ShardEvidence {
             return new ShardRecord(
                     id, mapped.group(), incarnation, mapped.range(), mapped.rangeEpoch(), replicaEpoch, replicas, null);
         }
-        Entry any = anyExisting();
+        // The ledger has the range with which the replica was created, and the report has the one after its splits.
+        Entry any = current.stream()
+                .filter(Entry::exists)
+                .max(Comparator.comparingLong(entry -> entry.report().getRangeEpoch()))
+                .orElseThrow();
+        boolean isSplit = any.report().hasRange()
+                && any.report().getRangeEpoch() > any.replica().getRangeEpoch();
         return new ShardRecord(
                 id,
                 any.group(),
                 incarnation,
-                ShardMapMessages.fromMessage(any.replica().getRange()),
-                any.replica().getRangeEpoch(),
+                ShardMapMessages.fromMessage(
+                        isSplit ? any.report().getRange() : any.replica().getRange()),
+                isSplit ? any.report().getRangeEpoch() : any.replica().getRangeEpoch(),
                 replicaEpoch,
                 replicas,
                 null);
@@ -235,6 +253,9 @@ final class ShardEvidence {
     private String note(boolean isBeingPlaced, boolean differsFromMap) {
         if (isBeingPlaced) {
             return "its initial placement is completed";
+        }
+        if (!isLed && isNewChild()) {
+            return "it was split off another shard; its first voters create the replicas that are missing";
         }
         if (all.stream().noneMatch(Entry::exists)) {
             return "no replica answers; it stays unavailable until one returns";

@@ -1,6 +1,8 @@
 package io.ringkv.manager.state;
 
 import io.ringkv.common.limit.Limits;
+import io.ringkv.manager.operation.SplitPolicy;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The settings given when a cluster is created.
@@ -11,14 +13,20 @@ import io.ringkv.common.limit.Limits;
  * @param replicationFactor voters per shard; even numbers are allowed and gain nothing
  * @param backupId the backup that the cluster was created to restore; empty if there is none
  * @param restoreRevision the revision at which the shards start, closed for that restore; 0 if there is none
+ * @param autoSplit whether the cluster starts with automatic splitting; null for the default
  */
 public record ClusterSettings(
-        int expectedServers, int shards, int replicationFactor, String backupId, long restoreRevision) {
+        int expectedServers,
+        int shards,
+        int replicationFactor,
+        String backupId,
+        long restoreRevision,
+        @Nullable Boolean autoSplit) {
 
     /** Most servers a cluster may have, those that were removed not counted. */
     public static final int MAX_SERVERS = 4_096;
 
-    /** Most shards a cluster may begin with: the initial placement is one log entry, and must fit into it. */
+    /** Most shards a cluster may have: the initial placement is one log entry, and must fit into it. */
     public static final int MAX_FIRST_SHARDS = 20_000;
 
     private static final long MAX_RESTORE_REVISION = 1L << 62;
@@ -41,11 +49,16 @@ public record ClusterSettings(
 
     /** The settings of a cluster that starts empty. */
     public ClusterSettings(int expectedServers, int shards, int replicationFactor) {
-        this(expectedServers, shards, replicationFactor, "", 0);
+        this(expectedServers, shards, replicationFactor, "", 0, null);
     }
 
     public ClusterSettings withRestore(String newBackupId, long newRestoreRevision) {
-        return new ClusterSettings(expectedServers, shards, replicationFactor, newBackupId, newRestoreRevision);
+        return new ClusterSettings(
+                expectedServers, shards, replicationFactor, newBackupId, newRestoreRevision, autoSplit);
+    }
+
+    public ClusterSettings withAutoSplit(@Nullable Boolean newAutoSplit) {
+        return new ClusterSettings(expectedServers, shards, replicationFactor, backupId, restoreRevision, newAutoSplit);
     }
 
     private static void check(String name, int value, int most) {
@@ -67,5 +80,9 @@ public record ClusterSettings(
                 expectedServers,
                 shards == 0 ? SHARDS_PER_SERVER * expectedServers : shards,
                 replicationFactor == 0 ? Math.min(USUAL_REPLICATION_FACTOR, expectedServers) : replicationFactor);
+    }
+
+    public boolean startsWithAutoSplit() {
+        return autoSplit == null ? SplitPolicy.IS_ON_IN_NEW_CLUSTERS : autoSplit;
     }
 }

@@ -10,6 +10,7 @@ import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.PendingDeletion;
+import io.ringkv.manager.operation.Split;
 import io.ringkv.rpc.AccessRules;
 import java.util.Collections;
 import java.util.List;
@@ -407,5 +408,30 @@ public record ClusterState(
                 managers,
                 newHistory,
                 access);
+    }
+
+    /** The number of the next shard that is split off. */
+    public ShardId nextShard() {
+        return new ShardId(shards.lastKey().value() + 1);
+    }
+
+    /** The shard that was split off this one; null if there is none, or if either has been split since. */
+    public @Nullable ManagedShard childOf(ManagedShard parent) {
+        return parent.record().rangeEpoch() == ManagedShard.FIRST_EPOCH
+                ? null
+                : shards.values().stream()
+                        .filter(shard -> Split.isChild(shard.record(), parent.record()))
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    /** The reverse of {@link #childOf}. */
+    public @Nullable ManagedShard parentOf(ManagedShard child) {
+        return child.record().rangeEpoch() == ManagedShard.FIRST_EPOCH
+                ? null
+                : shards.values().stream()
+                        .filter(shard -> Split.isChild(child.record(), shard.record()))
+                        .findFirst()
+                        .orElse(null);
     }
 }

@@ -5,6 +5,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ReplicaRecord;
 import io.ringkv.common.shardmap.ReplicaRole;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.manager.operation.Split;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -104,10 +105,10 @@ public record ManagedShard(
      * The same shard in its next incarnation, which begins with one replica and the data of another's group.
      *
      * @param survivor where the replica is
-     * @param from group of the replica that it is made of
+     * @param from group of the replica that it is made of; null if it is made of its parent's handover
      * @param group of the new incarnation
      */
-    public ManagedShard recovered(ServerId survivor, GroupId from, GroupId group) {
+    public ManagedShard recovered(ServerId survivor, @Nullable GroupId from, GroupId group) {
         long epoch = reservedEpoch + 1;
         ShardRecord next = new ShardRecord(
                 record.id(),
@@ -119,5 +120,12 @@ public record ManagedShard(
                 List.of(new ReplicaRecord(survivor, ReplicaRole.VOTER)),
                 null);
         return new ManagedShard(next, lineage, level, true, epoch, from);
+    }
+
+    /** The parent and the child of a split. The child's first leader is never moved, which would pause it again. */
+    public List<ManagedShard> halves(Split split) {
+        return List.of(
+                new ManagedShard(split.upperHalf(record), lineage, level, settled, reservedEpoch, formerGroup),
+                of(split.lowerHalf(record), lineage, level, true));
     }
 }

@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -71,7 +72,7 @@ class OperationTranscriptsTest {
     @Test
     void doesWhatTheTextSays() throws IOException {
         List<String> lines = new ArrayList<>();
-        for (OperationKind kind : OperationKind.values()) {
+        for (OperationKind kind : EnumSet.complementOf(EnumSet.of(OperationKind.SPLIT))) {
             for (OperationStep step : new Case(kind, null, null, Fault.NONE).steps()) {
                 for (Fault fault : Fault.values()) {
                     lines.add(new Case(kind, null, step, fault).run());

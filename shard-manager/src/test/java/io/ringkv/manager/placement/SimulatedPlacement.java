@@ -258,6 +258,7 @@ public final class SimulatedPlacement {
                         .isTrue();
             }
             case TRANSFER_LEADER -> assertThat(shard.voters()).as(what).contains(operation.target());
+            case SPLIT -> throw new AssertionError(what + ": the planner proposes no splits");
         }
     }
 

@@ -9,6 +9,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ReplicaRecord;
@@ -20,9 +21,11 @@ import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.log.SnapshotCodec;
+import io.ringkv.manager.log.SplitMessages;
 import io.ringkv.manager.log.StateSnapshot;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.PendingDeletion;
+import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.operation.VoterConfiguration;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterMachine;
@@ -34,6 +37,7 @@ import io.ringkv.rpc.LedgerReplica;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.ServerLedger;
+import io.ringkv.rpc.SplitReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -236,6 +240,27 @@ final class GroupPlannerTest {
     void refusesWhileAReplicaOfALeaderlessShardIsOpening() {
         holds(1, member().setLifeCycle("OPENING"));
         assertThat(plan().blockers()).singleElement().asString().contains("still opening");
+    }
+
+    @Test
+    void publishesASplitThatTheMapDoesNotShowAndLetsItsChildBeCreated() {
+        healthy(1, 2, 3);
+        Split split = new Split(new Token(7), new ShardId(2), NEXT_GROUP);
+        holds(
+                2,
+                member(1, 2, 3)
+                        .setRangeEpoch(2)
+                        .setSplit(SplitReport.newBuilder().setRequest(SplitMessages.toMessage(split))));
+
+        GroupPlan plan = plan();
+
+        assertThat(plan.blockers()).isEmpty();
+        assertThat(plan.state().shardMap().isComplete()).isTrue();
+        ShardRecord child = plan.state().requireShard(split.child()).record();
+        assertThat(child)
+                .isEqualTo(split.lowerHalf(
+                        Objects.requireNonNull(Objects.requireNonNull(map).shard(SHARD))));
+        assertThat(Split.isChild(child, record(plan))).isTrue();
     }
 
     private GroupPlan plan(String... without) {

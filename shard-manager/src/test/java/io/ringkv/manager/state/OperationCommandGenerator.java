@@ -18,6 +18,7 @@ import io.ringkv.manager.state.command.PauseOperations;
 import io.ringkv.manager.state.command.StartOperation;
 import io.ringkv.manager.state.command.UndoOperation;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -62,7 +63,7 @@ final class OperationCommandGenerator {
     }
 
     private StartOperation start(ClusterState state) {
-        List<OperationKind> kinds = List.of(OperationKind.values());
+        List<OperationKind> kinds = List.copyOf(EnumSet.complementOf(EnumSet.of(OperationKind.SPLIT)));
         OperationKind kind = kinds.get(random.nextInt(kinds.size()));
         ShardId shard = shard(state);
         List<ServerId> voters =

@@ -52,6 +52,10 @@ abstract class ChangeCommand extends ClientCommand {
             document.put("changed", reply.getChanged());
             document.put("ringEpoch", reply.getRingEpoch());
             document.put("notices", reply.getNoticesList());
+            if (reply.getChildShard() != 0) {
+                document.put("childShard", reply.getChildShard());
+                document.put("operation", reply.getOperation() == 0 ? null : reply.getOperation());
+            }
             console.document(document);
             return;
         }

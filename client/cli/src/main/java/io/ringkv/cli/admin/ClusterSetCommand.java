@@ -7,6 +7,7 @@ import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.PlanQuestion;
+import io.ringkv.rpc.SetAutoSplit;
 import io.ringkv.rpc.SetReplicationFactor;
 import io.ringkv.rpc.ShardStatus;
 import java.time.Duration;
@@ -28,13 +29,16 @@ import picocli.CommandLine.ParseResult;
             "replication-factor: the number of replicas of each shard. Replicas are added or "
                     + "removed one at a time, while reads and writes continue.",
             "history: always, for shards to keep the changes of keys at all times; or on-demand (the default), to keep"
-                    + " them only for watches and backups."
+                    + " them only for watches and backups.",
+            "auto-split: on or off. Splits a shard that is too large or too busy, or when a server would have no replica.",
+            "split-size: the size above which auto-split splits a shard, such as 512MiB."
         },
         footer = {
             "",
             "Examples:",
             "  ringkv cluster set replication-factor 5 --wait",
             "  ringkv cluster set history always --keep 1h",
+            "  ringkv cluster set auto-split on",
         })
 public final class ClusterSetCommand extends LongChangeCommand {
     private static final Duration DEFAULT_KEEP = Duration.ofMinutes(10);
@@ -42,7 +46,9 @@ public final class ClusterSetCommand extends LongChangeCommand {
     /** What can be set. */
     enum Key {
         REPLICATION_FACTOR,
-        HISTORY;
+        HISTORY,
+        AUTO_SPLIT,
+        SPLIT_SIZE;
 
         @Override
         public String toString() {
@@ -72,6 +78,12 @@ public final class ClusterSetCommand extends LongChangeCommand {
             return setHistory(client, console);
         }
         check(keep == null, "--keep belongs to the setting history");
+        if (key != Key.REPLICATION_FACTOR) {
+            check(
+                    key == Key.SPLIT_SIZE || text.equals("on") || text.equals("off"),
+                    "auto-split is on or off, not '" + text + "'");
+            return super.run(client, console);
+        }
         try {
             value = Integer.parseInt(text);
         } catch (NumberFormatException e) {
@@ -111,12 +123,22 @@ public final class ClusterSetCommand extends LongChangeCommand {
 
     @Override
     ChangeRequest.Builder change() {
+        if (key != Key.REPLICATION_FACTOR) {
+            SetAutoSplit.Builder setting = SetAutoSplit.newBuilder();
+            return ChangeRequest.newBuilder()
+                    .setSetAutoSplit(key == Key.SPLIT_SIZE ? setting.setSize(text) : setting.setOn(text.equals("on")));
+        }
         return ChangeRequest.newBuilder()
                 .setSetReplicationFactor(SetReplicationFactor.newBuilder().setReplicationFactor(Math.max(0, value)));
     }
 
     @Override
     PlanQuestion plan() {
+        if (key != Key.REPLICATION_FACTOR) {
+            return PlanQuestion.newBuilder()
+                    .setSetAutoSplit(change().getSetAutoSplit())
+                    .build();
+        }
         return PlanQuestion.newBuilder()
                 .setSetReplicationFactor(change().getSetReplicationFactor())
                 .build();
@@ -124,11 +146,14 @@ public final class ClusterSetCommand extends LongChangeCommand {
 
     @Override
     String describe(ChangeReply reply) {
-        return reply.getChanged() ? key + " is now " + value + "." : key + " is already " + value + ".";
+        return reply.getChanged() ? key + " is now " + text + "." : key + " is already " + text + ".";
     }
 
     @Override
     Progress progress(ClusterStatus status, ChangeReply accepted) {
+        if (key != Key.REPLICATION_FACTOR) {
+            return new Progress(1, 1, key + " is set");
+        }
         long total = status.getShardsCount();
         long done = status.getShardsList().stream().filter(this::isReached).count();
         return new Progress(done, total, done + " of " + total + " shards have " + value + " healthy replicas");

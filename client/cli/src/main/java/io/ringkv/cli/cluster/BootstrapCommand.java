@@ -49,8 +49,8 @@ import picocli.CommandLine.Option;
         description = "Create a cluster from running managers that do not belong to one yet. Safe to repeat.",
         footer = {
             "",
-            "On machines with few cores, fewer shards are faster. The number of shards",
-            "cannot be changed later.",
+            "On machines with few cores, fewer shards are faster. Shards can be split",
+            "later, but never merged.",
             "",
             "Examples:",
             "  ringkv cluster bootstrap --managers m1:8400,m2:8400,m3:8400 --servers 3",
@@ -84,6 +84,18 @@ public final class BootstrapCommand extends RingKvTask {
     private int replicationFactor;
 
     @Option(
+            names = "--auto-split",
+            paramLabel = "on|off",
+            description = "Whether the cluster splits shards by itself; see ringkv cluster set.")
+    private @Nullable Switch autoSplit;
+
+    /** The values of --auto-split. */
+    enum Switch {
+        ON,
+        OFF
+    }
+
+    @Option(
             names = "--restore",
             paramLabel = "DIR",
             description =
@@ -111,6 +123,9 @@ public final class BootstrapCommand extends RingKvTask {
                         .setExpectedServers(atLeast("--servers", servers, 1))
                         .setShards(atLeast("--shards", shards, 0))
                         .setReplicationFactor(atLeast("--replication-factor", replicationFactor, 0)));
+        if (autoSplit != null) {
+            request.getSettingsBuilder().setAutoSplit(autoSplit == Switch.ON);
+        }
         addresses.forEach(address -> request.addManagerAddresses(address.toString()));
         Optional<Credentials> signIn = credentials.resolve(context());
         if (restore == null) {

@@ -65,6 +65,7 @@ final class ClusterChecks {
         checks.operations();
         checks.factor();
         checks.balance();
+        checks.found.addAll(HotSpotCheck.of(view));
         return checks.found;
     }
 

@@ -204,8 +204,11 @@ public final class StatusCommand extends InspectCommand {
                         + ProgressLine.bar(operation.getStepsDone(), operation.getStepsTotal(), BAR_WIDTH)
                         + "  op " + operation.getNumber() + " " + operation.getKind() + " shard " + operation.getShard()
                         + "  "
-                        + OperationView.server(view, operation.getSource()) + " -> "
-                        + OperationView.server(view, operation.getTarget()) + "  " + operation.getStep()
+                        + (operation.getSource() == 0 && operation.getTarget() == 0
+                                ? ""
+                                : OperationView.server(view, operation.getSource()) + " -> "
+                                        + OperationView.server(view, operation.getTarget()) + "  ")
+                        + operation.getStep()
                         + OperationView.copied(operation)
                         + (operation.getStatus().equals("RUNNING") ? "" : " " + operation.getStatus())));
         if (operations.size() > OPERATIONS_SHOWN) {

@@ -29,7 +29,9 @@ import io.ringkv.manager.state.command.SetReplicationFactor;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.OperationStatus;
+import io.ringkv.rpc.PlanQuestion;
 import io.ringkv.rpc.Question;
 import io.ringkv.rpc.SuspicionReport;
 import java.util.ArrayList;
@@ -94,12 +96,12 @@ public final class AdminHandler {
             ClusterController leading = requireLeading(controller);
             ClusterCommand command = commands.apply(state, leading);
             if (command == null) {
-                return CompletableFuture.completedFuture(
-                        ChangeReply.newBuilder().setRingEpoch(state.ringEpoch()).build());
+                return CompletableFuture.completedFuture(SplitRequests.describe(
+                        ChangeReply.newBuilder().setRingEpoch(state.ringEpoch()), request, state));
             }
             long term = command.isLeadersDecision() ? leading.term() : 0;
             return proposer.propose(command, term, request.getExpectedRingEpoch())
-                    .handle((applied, failure) -> reply(command, applied, failure));
+                    .handle((applied, failure) -> reply(request, command, applied, failure));
         } catch (RingKvException e) {
             return CompletableFuture.failedFuture(e);
         } catch (IllegalArgumentException e) {
@@ -130,23 +132,14 @@ public final class AdminHandler {
                             yield () -> StateQueries.operations(
                                     state, running, question.getOperations().getNumber());
                         }
-                        case PLAN -> {
-                            if (question.getPlan().hasUpgradeCluster()) {
-                                Answer plan = Answer.newBuilder()
-                                        .setPlan(leading.upgrade().plan(state))
-                                        .build();
-                                yield () -> plan;
-                            }
-                            PlacementView view = leading.placementView();
-                            OperationLimits limits = leading.operationLimits();
-                            yield () -> PlanQueries.plan(state, view, limits, question.getPlan());
-                        }
+                        case PLAN -> plan(question.getPlan(), state, leading);
                         case EXPLAIN -> {
                             ExplainQueries explaining = new ExplainQueries(
                                     state,
                                     leading.placementView(),
                                     healthyOf(state, leading),
-                                    leading.operationController().waits());
+                                    leading.operationController().waits(),
+                                    hotSpot(question.getExplain().getShard(), state, leading));
                             yield () -> explaining.answer(question.getExplain());
                         }
                         case SUSPICION -> {
@@ -166,6 +159,27 @@ public final class AdminHandler {
         } catch (RingKvException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    private static Supplier<Answer> plan(PlanQuestion question, ClusterState state, ClusterController leading) {
+        ClusterPlan plan;
+        if (question.hasUpgradeCluster()) {
+            plan = leading.upgrade().plan(state);
+        } else if (question.hasStartSplit()) {
+            plan = new SplitRequests(state, leading).plan(question.getStartSplit());
+        } else if (question.hasSetAutoSplit()) {
+            plan = new SplitRequests(state, leading).plan(question.getSetAutoSplit());
+        } else {
+            PlacementView view = leading.placementView();
+            OperationLimits limits = leading.operationLimits();
+            return () -> PlanQueries.plan(state, view, limits, question);
+        }
+        return Answer.newBuilder().setPlan(plan)::build;
+    }
+
+    private static String hotSpot(int number, ClusterState state, ClusterController leading) {
+        ManagedShard shard = number < 1 ? null : state.shards().get(new ShardId(number));
+        return shard == null ? "" : leading.splits().hotSpot(shard, true);
     }
 
     /** For each shard, the servers whose replica is healthy. */
@@ -217,6 +231,8 @@ public final class AdminHandler {
                 new SetReplicationFactor(request.getSetReplicationFactor().getReplicationFactor());
             case PAUSE_OPERATIONS ->
                 new PauseOperations(request.getPauseOperations().getPaused());
+            case START_SPLIT -> new SplitRequests(state, controller).command(request.getStartSplit());
+            case SET_AUTO_SPLIT -> new SplitRequests(state, controller).command(request.getSetAutoSplit());
             case UPGRADE_CLUSTER -> controller.upgrade().command(state);
             case CANCEL_OPERATION -> cancel(state, request.getCancelOperation().getNumber());
             case RECOVER_SHARD ->
@@ -304,11 +320,12 @@ public final class AdminHandler {
         return new MarkServer(server, present, ServerState.DOWN);
     }
 
-    private static ChangeReply reply(ClusterCommand command, @Nullable Applied applied, @Nullable Throwable failure) {
+    private static ChangeReply reply(
+            ChangeRequest request, ClusterCommand command, @Nullable Applied applied, @Nullable Throwable failure) {
         Applied change = ProposalOutcome.requireChange(applied, failure);
         ChangeReply.Builder reply = ChangeReply.newBuilder()
                 .setChanged(!change.events().isEmpty())
                 .setRingEpoch(change.state().ringEpoch());
-        return reply.addAllNotices(ChangeNotices.of(command, change)).build();
+        return SplitRequests.describe(reply.addAllNotices(ChangeNotices.of(command, change)), request, change.state());
     }
 }

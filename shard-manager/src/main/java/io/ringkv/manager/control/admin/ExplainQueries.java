@@ -1,11 +1,11 @@
 package io.ringkv.manager.control.admin;
 
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationStatus;
+import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.placement.Planner;
 import io.ringkv.manager.placement.ServerView;
@@ -39,6 +39,7 @@ final class ExplainQueries {
     private final PlacementView view;
     private final Map<ShardId, Set<ServerId>> well;
     private final Map<Long, String> waits;
+    private final String hotSpot;
     private final Explanation.Builder told = Explanation.newBuilder();
 
     /**
@@ -46,12 +47,19 @@ final class ExplainQueries {
      *
      * @param well for each shard, the responsive servers whose replica is running and caught up
      * @param waits by number, what each running operation waits for
+     * @param hotSpot of the shard in question; empty if it has none
      */
-    ExplainQueries(ClusterState state, PlacementView view, Map<ShardId, Set<ServerId>> well, Map<Long, String> waits) {
+    ExplainQueries(
+            ClusterState state,
+            PlacementView view,
+            Map<ShardId, Set<ServerId>> well,
+            Map<Long, String> waits,
+            String hotSpot) {
         this.state = state;
         this.view = view;
         this.well = well;
         this.waits = waits;
+        this.hotSpot = hotSpot;
     }
 
     /**
@@ -73,10 +81,7 @@ final class ExplainQueries {
     }
 
     private void explainShard(int number) {
-        ManagedShard shard = state.shards().values().stream()
-                .filter(candidate -> candidate.record().id().value() == number)
-                .findFirst()
-                .orElseThrow(() -> new RingKvException(ErrorCode.SHARD_NOT_FOUND, "There is no shard " + number));
+        ManagedShard shard = StateQueries.shard(state, number);
         ShardId id = shard.record().id();
         List<ServerId> voters = shard.record().voters();
         ServerId leader = view.shards().stream()
@@ -88,6 +93,16 @@ final class ExplainQueries {
         tell("replicas", voters.stream().map(this::place).collect(Collectors.joining(", ")));
         tell("leader", leader == null ? "no known leader" : label(leader));
         tell("placed by", placedBy(shard));
+        ManagedShard child = state.childOf(shard);
+        if (child != null) {
+            tell(
+                    "split",
+                    "Its last split gave " + child.record().range() + " to shard "
+                            + child.record().id() + ".");
+        }
+        if (!hotSpot.isEmpty()) {
+            tell("hot spot", hotSpot);
+        }
         tell("survives", survives(voters.size(), healthyOf(id).size()));
         Operation running = state.operations().of(id);
         tell("under way", running == null ? "nothing" : describe(running));
@@ -185,6 +200,10 @@ final class ExplainQueries {
                 return "operation " + operation.number() + ": "
                         + operation.order().reason();
             }
+        }
+        ManagedShard parent = state.parentOf(shard);
+        if (parent != null && shard.record().replicaEpoch() == Split.CHILD_EPOCH) {
+            return "the split of shard " + parent.record().id();
         }
         return shard.isAsFirstPlaced() ? "first placement" : "an operation that is no longer in the history";
     }

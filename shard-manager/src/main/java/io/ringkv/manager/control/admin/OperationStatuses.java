@@ -118,6 +118,7 @@ final class OperationStatuses {
                         OperationStep.REMOVE,
                         OperationStep.CLEAN);
             case TRANSFER_LEADER -> List.of(OperationStep.TRANSFER);
+            case SPLIT -> List.of(OperationStep.FENCE_SPLIT, OperationStep.SPLIT, OperationStep.CREATE_CHILD);
         };
     }
 }

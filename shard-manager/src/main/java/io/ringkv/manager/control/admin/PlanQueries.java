@@ -84,8 +84,8 @@ final class PlanQueries {
             }
             case SET_REPLICATION_FACTOR ->
                 new PlannedChange.Replication(question.getSetReplicationFactor().getReplicationFactor());
-            // MembershipAdminHandler plans changes of managers, and UpgradeController the upgrade.
-            case ADD_MANAGER, REMOVE_MANAGER, UPGRADE_CLUSTER, CHANGE_NOT_SET ->
+            // MembershipAdminHandler plans changes of managers, and AdminHandler the others.
+            case ADD_MANAGER, REMOVE_MANAGER, UPGRADE_CLUSTER, START_SPLIT, SET_AUTO_SPLIT, CHANGE_NOT_SET ->
                 throw new RingKvException(ErrorCode.OPERATION_UNSUPPORTED, "This manager cannot plan such a change");
         };
     }

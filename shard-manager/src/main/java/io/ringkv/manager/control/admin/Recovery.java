@@ -4,12 +4,12 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.control.ClusterController;
 import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.control.reconcile.Instructions;
+import io.ringkv.manager.control.split.Handovers;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.RecoverShard;
@@ -44,6 +44,9 @@ final class Recovery {
             .thenComparingLong(candidate -> candidate.report().getAppliedIndex())
             .thenComparing(Candidate::server, Comparator.reverseOrder());
 
+    private static final String SESSIONS_END =
+            "All sessions end: clients will never learn the outcome of writes that are still in doubt.";
+
     private final ClusterState state;
     private final ClusterController controller;
 
@@ -59,7 +62,7 @@ final class Recovery {
     Answer plan(RecoveryQuestion question) {
         RecoveryPlan.Builder plan = RecoveryPlan.newBuilder();
         if (question.getShard() != 0) {
-            plan.addShards(plan(find(question.getShard())));
+            plan.addShards(plan(StateQueries.shard(state, question.getShard())));
         } else {
             state.shards().values().stream().filter(this::isLost).forEach(shard -> plan.addShards(plan(shard)));
         }
@@ -119,17 +122,44 @@ final class Recovery {
 
     /**
      * Replicas with a readable log on responsive servers: those of the current incarnation, or else of the previous
-     * one. Includes replicas that are pending deletion.
+     * one, or else the parent's. Includes replicas that are pending deletion.
      */
     private List<Candidate> candidates(ManagedShard shard) {
         List<Candidate> candidates =
                 candidates(state.possibleHolders(shard), shard.record().group());
         GroupId former = shard.formerGroup();
-        return candidates.isEmpty()
-                        && former != null
-                        && awaited(shard, candidates).isEmpty()
-                ? candidates(controller.heartbeats().servers(), former)
-                : candidates;
+        if (!candidates.isEmpty()) {
+            return candidates;
+        }
+        if (former != null && awaited(shard, candidates).isEmpty()) {
+            candidates = candidates(controller.heartbeats().servers(), former);
+        }
+        return candidates.isEmpty() ? handovers(shard) : candidates;
+    }
+
+    /** The replicas of the parent from which a split's child can still be made. */
+    private List<Candidate> handovers(ManagedShard shard) {
+        ManagedShard parent = state.parentOf(shard);
+        return parent == null
+                ? List.of()
+                : candidates(
+                                Set.copyOf(parent.record().voters()),
+                                parent.record().group())
+                        .stream()
+                        .filter(candidate -> Handovers.hasHandover(candidate.report(), parent))
+                        .toList();
+    }
+
+    /** Whether a first voter of a split's child has the handover, or may still get it from the parent's log. */
+    private boolean canCreate(ServerId voter, ManagedShard child) {
+        ManagedShard parent = state.parentOf(child);
+        ReplicaReport report = parent == null ? null : controller.heartbeats().replica(voter, parent);
+        return parent != null
+                && report != null
+                && report.getLedgerState() == LedgerState.LEDGER_STATE_MEMBER
+                && Handovers.acceptsHandover(child, report)
+                && (Handovers.hasHandover(report, parent)
+                        || report.getRangeEpoch() < parent.record().rangeEpoch());
     }
 
     /** Servers that may have a replica, perhaps the best one, but cannot be queried now because they are restarting. */
@@ -162,7 +192,10 @@ final class Recovery {
     private static boolean isUsable(ReplicaReport report) {
         LedgerState ledger = report.getLedgerState();
         boolean isThere = ledger == LedgerState.LEDGER_STATE_MEMBER || ledger == LedgerState.LEDGER_STATE_PREPARED;
-        return isThere && report.getLastLogIndex() > 0;
+        // A split's child begins with a snapshot and an empty log.
+        return isThere
+                && (report.getLastLogIndex() > 0
+                        || (report.getRangeEpoch() > ManagedShard.FIRST_EPOCH && report.getAppliedIndex() > 0));
     }
 
     private static @Nullable Candidate best(List<Candidate> candidates) {
@@ -207,6 +240,11 @@ final class Recovery {
         }
         ReplicaReport report = controller.heartbeats().replica(voter, shard);
         GroupId former = shard.formerGroup();
+        if (former == null
+                && shard.record().rangeEpoch() > ManagedShard.FIRST_EPOCH
+                && ShardObserver.isUncreated(report)) {
+            return !canCreate(voter, shard);
+        }
         boolean isBeingMade = former != null && controller.heartbeats().replica(voter, former) != null;
         return report == null
                 ? !isBeingMade
@@ -218,6 +256,11 @@ final class Recovery {
         if (!isRedirected && !isLost(shard)) {
             return "The shard is not known to have lost its majority. If an unresponsive server is"
                     + " permanently down, run ringkv server confirm-down ID, or wait until it is declared DOWN.";
+        }
+        ManagedShard parent = state.parentOf(shard);
+        if (best == null && parent != null && isLost(parent)) {
+            return "The shard was split off shard " + parent.record().id()
+                    + ", which may still hold its data. Recover that shard first.";
         }
         if (best == null) {
             return "No responsive server has a readable replica of the shard. Bring back a server that has one.";
@@ -237,6 +280,13 @@ final class Recovery {
                 .map(this::label)
                 .collect(Collectors.joining(", "));
         ReplicaReport report = best.report();
+        if (report.getShard() != shard.record().id().value()) {
+            return List.of(
+                    "The shard starts again from the data that shard " + report.getShard() + " on "
+                            + label(best.server())
+                            + " has kept since the split: all writes that this copy lacks are lost.",
+                    SESSIONS_END);
+        }
         List<String> losses = new ArrayList<>();
         losses.add("The shard continues from " + label(best.server()) + ", whose log ends at entry "
                 + report.getLastLogIndex()
@@ -250,7 +300,7 @@ final class Recovery {
                         + " entries are lost.");
             }
         }
-        losses.add("All sessions end: clients will never learn the outcome of writes that are still in doubt.");
+        losses.add(SESSIONS_END);
         losses.add("Replicas of the previous incarnation are deleted wherever they are found. If one of"
                 + " the lost servers can be brought back with its data, do that instead.");
         return losses;
@@ -265,7 +315,7 @@ final class Recovery {
      * @throws RingKvException SAFETY_REFUSED, with what would help
      */
     RecoverShard command(int number, boolean accepted, String wanted) {
-        ManagedShard shard = find(number);
+        ManagedShard shard = StateQueries.shard(state, number);
         GroupId former = !wanted.isEmpty() && isUnfinished(shard) ? shard.formerGroup() : null;
         List<Candidate> candidates = former == null
                 ? candidates(shard)
@@ -304,14 +354,6 @@ final class Recovery {
     private boolean isUnfinished(ManagedShard shard) {
         return Instructions.isBeingRecovered(shard, controller.heartbeats())
                 && controller.detector().isHeard(shard.record().voters().get(0));
-    }
-
-    private ManagedShard find(int number) {
-        ManagedShard shard = number < 1 ? null : state.shards().get(new ShardId(number));
-        if (shard == null) {
-            throw new RingKvException(ErrorCode.SHARD_NOT_FOUND, "There is no shard " + number);
-        }
-        return shard;
     }
 
     private String label(ServerId server) {

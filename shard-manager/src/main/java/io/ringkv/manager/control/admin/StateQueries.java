@@ -4,10 +4,12 @@ import io.ringkv.auth.rules.AccessText;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.History;
+import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RecordedEvent;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.event.EventText;
@@ -128,5 +130,14 @@ public final class StateQueries {
                 .setAccess(AccessReport.newBuilder()
                         .setRules(AccessText.visible(state.access(), question.getWithHashes())))
                 .build();
+    }
+
+    /** @throws RingKvException {@code SHARD_NOT_FOUND} */
+    static ManagedShard shard(ClusterState state, int number) {
+        ManagedShard shard = number < 1 ? null : state.shards().get(new ShardId(number));
+        if (shard == null) {
+            throw new RingKvException(ErrorCode.SHARD_NOT_FOUND, "There is no shard " + number);
+        }
+        return shard;
     }
 }

@@ -11,6 +11,7 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.ClusterController;
 import io.ringkv.manager.control.Leadership;
 import io.ringkv.manager.control.health.HeartbeatCache.Leader;
+import io.ringkv.manager.control.split.SplitCheck;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.state.BootstrapRecord;
@@ -81,7 +82,9 @@ public final class StatusReport {
                 .setManagerTerm(leadership.term())
                 .setLevel(state.level())
                 .setActiveLevel(state.activeLevel())
-                .setPlaced(state.isPlaced());
+                .setPlaced(state.isPlaced())
+                .setAutoSplit(state.operations().splitPolicy().isOn())
+                .setSplitBytes(state.operations().splitPolicy().bytes());
         if (leadership.leader() != null) {
             status.setManagerLeader(leadership.leader().value());
         }
@@ -226,7 +229,10 @@ public final class StatusReport {
             controller.catchUp().laggingMillis(voter, shard).ifPresent(replica::setLaggingMillis);
             status.addReplicas(replica);
         }
-        status.setHealthyReplicas(healthy);
+        status.setHealthyReplicas(healthy)
+                .setHoldsSplitHalf(SplitCheck.holdsHalf(shard, controller.heartbeats()))
+                // Every user may read the status, but not every key.
+                .setHotSpot(controller.splits().hotSpot(shard, !state.access().getEnabled()));
         Leader leader = leaderOf(shard, controller);
         if (leader != null) {
             status.setLeader(leader.server().value())

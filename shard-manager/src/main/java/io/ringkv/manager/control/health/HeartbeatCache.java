@@ -124,8 +124,8 @@ public final class HeartbeatCache {
         private Map<ByteString, ReplicaReport> replicas;
 
         Contact(HeartbeatRequest first) {
-            this.latest = first;
-            this.replicas = byGroup(first);
+            this.latest = SplitSizes.withoutChildren(first, Map.of());
+            this.replicas = byGroup(latest);
         }
 
         private static Map<ByteString, ReplicaReport> byGroup(HeartbeatRequest heartbeat) {
@@ -146,8 +146,8 @@ public final class HeartbeatCache {
             } else if (heartbeat.getSequence() <= latest.getSequence()) {
                 return Reception.LATE;
             }
-            latest = heartbeat;
-            replicas = byGroup(heartbeat);
+            latest = SplitSizes.withoutChildren(heartbeat, replicas);
+            replicas = byGroup(latest);
             return Reception.NEWEST;
         }
     }

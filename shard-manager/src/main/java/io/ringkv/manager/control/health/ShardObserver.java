@@ -30,6 +30,11 @@ public final class ShardObserver {
 
     private static final Set<String> OPEN = Set.of("STARTING", "RUNNING");
 
+    /** The time that a first voter of a split's child has for its copy, plus 1 s for each 4 MiB. */
+    private static final long COPY_MILLIS = 30_000;
+
+    private static final long COPY_BYTES_PER_MILLI = 4 << 10;
+
     private final HeartbeatCache heartbeats;
     private final Predicate<ServerId> isHeard;
     private final BiPredicate<ServerId, ManagedShard> isFitToLead;
@@ -90,9 +95,44 @@ public final class ShardObserver {
         return leader == null || newest == null ? null : leader(leader, newest, shard);
     }
 
+    /** Whether a voter has applied a split that the shard map lacks. */
+    public boolean isSplitUnpublished(ManagedShard shard) {
+        return shard.record().voters().stream()
+                .map(voter -> heartbeats.replica(voter, shard))
+                .anyMatch(report -> report != null
+                        && report.getRangeEpoch() > shard.record().rangeEpoch());
+    }
+
     /** Whether its log is open: it takes part, or is being caught up. */
     public static boolean isOpen(ReplicaReport report) {
         return OPEN.contains(report.getLifeCycle());
+    }
+
+    /** Whether a server has not created its replica, or has only begun to. */
+    public static boolean isUncreated(@Nullable ReplicaReport report) {
+        return report == null
+                || (report.getLedgerState() == LedgerState.LEDGER_STATE_PREPARED
+                        && report.getLifeCycle().equals("ABSENT"));
+    }
+
+    /**
+     * Whether a live first voter of a split's child has failed to create its replica, although the others have long had a
+     * leader. It is then rebuilt like a voter that has lost its files.
+     */
+    public boolean lacksCopy(ServerId voter, ManagedShard shard) {
+        if (shard.record().rangeEpoch() == ManagedShard.FIRST_EPOCH
+                || !shard.record().voters().contains(voter)
+                || !isHeard.test(voter)
+                || heartbeats.latest(voter) == null
+                || !isUncreated(heartbeats.replica(voter, shard))) {
+            return false;
+        }
+        LeaderObservation leader = leader(shard);
+        FollowerObservation follower =
+                leader == null ? null : leader.followers().get(voter);
+        return leader != null
+                && follower != null
+                && follower.silentMillis() >= COPY_MILLIS + leader.dataBytes() / COPY_BYTES_PER_MILLI;
     }
 
     private static boolean leads(ReplicaReport report) {
@@ -144,7 +184,9 @@ public final class ShardObserver {
                 known == null ? server.toString() : known.record().label(),
                 isHeard.test(server) && heartbeats.latest(server) != null,
                 logged == null || logged == ServerState.DOWN || logged == ServerState.REMOVED,
-                report == null ? ReportedLedgerState.NOTHING : ledgerState(report.getLedgerState()),
+                lacksCopy(server, shard)
+                        ? ReportedLedgerState.LOST
+                        : report == null ? ReportedLedgerState.NOTHING : ledgerState(report.getLedgerState()),
                 report == null ? 0 : report.getLedgerReplicaEpoch(),
                 report != null && isOpen(report),
                 isFitToLead.test(server, shard),

@@ -2,20 +2,26 @@ package io.ringkv.manager.control.reconcile;
 
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.log.SplitMessages;
 import io.ringkv.manager.operation.OperationAction;
 import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.ReplicaInstruction;
+import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.operation.VoterConfiguration;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.rpc.AddVoter;
 import io.ringkv.rpc.CleanReplica;
+import io.ringkv.rpc.CreateChild;
 import io.ringkv.rpc.CreateReplica;
 import io.ringkv.rpc.DigestAt;
+import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.EndStaging;
 import io.ringkv.rpc.FenceShard;
 import io.ringkv.rpc.GiveUpReplica;
@@ -123,6 +129,8 @@ public final class Instructions {
                     RemoveVoter.newBuilder().setVoter(remove.voter().value());
             remove.expected().forEach(voter -> removal.addExpectedVoters(voter.value()));
             message.setRemoveVoter(removal);
+        } else if (instruction instanceof ReplicaInstruction.BeginSplit begin) {
+            message.setSplit(SplitMessages.toMessage(begin.split()));
         } else {
             message.setEndStaging(EndStaging.getDefaultInstance());
         }
@@ -138,9 +146,10 @@ public final class Instructions {
         List<Instruction> recoveries = new ArrayList<>();
         for (ManagedShard shard : shards) {
             GroupId former = shard.formerGroup();
-            if (former != null && isBeingRecovered(shard, heartbeats) && heartbeats.replica(server, former) != null) {
+            ReplicaReport left = former == null ? null : heartbeats.replica(server, former);
+            if (former != null && left != null && isBeingRecovered(shard, heartbeats)) {
                 recoveries.add(about(shard)
-                        .setRecover(RecoverReplica.newBuilder()
+                        .setRecover(withSplit(state, shard, left)
                                 .setFormerGroupId(IdMessages.toBytes(former))
                                 .setRange(ShardMapMessages.toMessage(
                                         shard.record().range()))
@@ -151,6 +160,41 @@ public final class Instructions {
             }
         }
         return recoveries;
+    }
+
+    /**
+     * Names the shard's last split, so that a survivor that lacks it keeps the child's half. If the child no longer needs the
+     * handover, it is ended like any other. A survivor that lacks an earlier split too would hand over too wide a range.
+     */
+    private static RecoverReplica.Builder withSplit(ClusterState state, ManagedShard shard, ReplicaReport survivor) {
+        ManagedShard child = state.childOf(shard);
+        RecoverReplica.Builder recover = RecoverReplica.newBuilder();
+        if (child == null
+                || (survivor.getRangeEpoch() > 0
+                        && survivor.getRangeEpoch() < shard.record().rangeEpoch() - 1)) {
+            return recover;
+        }
+        ShardRecord record = child.record();
+        return recover.setSplit(
+                SplitMessages.toMessage(new Split(record.range().endInclusive(), record.id(), record.group())));
+    }
+
+    /** Create a first replica of a split's child. Every voter gets the same instruction, whenever it is sent. */
+    public static Instruction createChild(ClusterState state, ManagedShard parent, ManagedShard child) {
+        CreateChild.Builder create = CreateChild.newBuilder()
+                .setParentGroupId(IdMessages.toBytes(parent.record().group()));
+        child.record().voters().forEach(voter -> create.addVoters(voter(state, voter)));
+        return about(child)
+                .setReplicaEpoch(child.record().replicaEpoch())
+                .setCreateChild(create)
+                .build();
+    }
+
+    /** Drop the handover of a split, and purge the child's half. */
+    public static Instruction endSplit(ManagedShard parent, ShardId child) {
+        return about(parent)
+                .setEndSplit(EndSplit.newBuilder().setChildShard(child.value()))
+                .build();
     }
 
     /** Whether the first replica of a shard that was recovered with loss is still to be made, as far as its server has said. */

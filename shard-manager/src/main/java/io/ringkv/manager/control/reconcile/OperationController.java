@@ -7,6 +7,8 @@ import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationAction;
 import io.ringkv.manager.operation.OperationDriver;
+import io.ringkv.manager.operation.OperationStep;
+import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.AdvanceOperation;
@@ -140,10 +142,18 @@ public final class OperationController {
             // The time of a pause does not count.
             clocks.put(operation.number(), new Clock(operation.changes(), nowMillis));
         }
+        Split split = operation.order().split();
+        if (split != null && observer.isSplitUnpublished(shard)) {
+            // Above all, an undo must not end: the split came before its fence.
+            return new OperationAction.Wait("the split to be published");
+        }
+        ManagedShard observed = split != null && operation.step() == OperationStep.CREATE_CHILD
+                ? state.requireShard(split.child())
+                : shard;
         return OperationDriver.next(
                 operation,
                 committed,
-                observer.of(state, shard, operation.order(), isContested.test(shard)),
+                observer.of(state, observed, operation.order(), isContested.test(shard)),
                 nowMillis - clockOf(operation).sinceMillis(),
                 isPaused,
                 settings.driver());

@@ -149,10 +149,9 @@ public final class PlacementScheduler {
                 || state.operations().running().size() >= Operations.MAX_RUNNING) {
             return;
         }
-        boolean isCalm =
-                nowMillis - presenceSinceMillis >= settings.operations().calmMillis();
+
         boolean isRepair = findings.stream().anyMatch(finding -> finding.remedy() != null);
-        if (isRepair || isCalm) {
+        if (isRepair || isCalm(nowMillis)) {
             List<ShardChange> wanted = Planner.propose(view, findings).stream()
                     .filter(proposal -> canStart(proposal, nowMillis))
                     .toList();
@@ -194,6 +193,11 @@ public final class PlacementScheduler {
                         .allMatch(server -> heartbeats.latest(server.record().id()) != null);
     }
 
+    /** Whether no server has joined, left or restarted for a while. */
+    public boolean isCalm(long nowMillis) {
+        return nowMillis - presenceSinceMillis >= settings.operations().calmMillis();
+    }
+
     /** Whether copies to this server fail repeatedly, as of the last look. */
     public boolean isAvoided(ServerId server) {
         return holds.isAvoided(server, lookedMillis);
@@ -232,12 +236,25 @@ public final class PlacementScheduler {
         return logged == ServerState.DOWN || logged == ServerState.REMOVED || (latest != null && latest.getReadOnly());
     }
 
-    private boolean isOnHold(ShardId shard, long nowMillis) {
+    /** Whether the manager starts no operation on the shard for now. */
+    public boolean isOnHold(ShardId shard, long nowMillis) {
         ManagedShard known = state.shards().get(shard);
         return known == null
                 || !known.settled()
                 || holds.isHeld(shard, nowMillis)
-                || faults.apply(known).isContested();
+                || faults.apply(known).isContested()
+                || isNeededByChild(known);
+    }
+
+    /** A recovered manager group has no operation that keeps the replicas in place until the child is made of them. */
+    private boolean isNeededByChild(ManagedShard parent) {
+        HeartbeatCache.Leader leader = heartbeats.leaderOf(parent);
+        ManagedShard child = leader != null && leader.report().hasSplit() ? state.childOf(parent) : null;
+        return child != null
+                && observer.leader(child) == null
+                && parent.record().voters().containsAll(child.record().voters())
+                && child.record().voters().stream()
+                        .anyMatch(voter -> ShardObserver.isUncreated(heartbeats.replica(voter, child)));
     }
 
     /** Whether the shard has a leader to carry out the change, and the target has deleted its old replica. */
@@ -315,8 +332,8 @@ public final class PlacementScheduler {
     private boolean hasLost(ServerId voter, ManagedShard shard) {
         ReplicaReport report = heartbeats.replica(voter, shard);
         RegisteredServer server = state.servers().get(voter);
-        return report != null
-                && report.getLedgerState() == LedgerState.LEDGER_STATE_LOST
+        return ((report != null && report.getLedgerState() == LedgerState.LEDGER_STATE_LOST)
+                        || observer.lacksCopy(voter, shard))
                 && detector.isHeard(voter)
                 && (server == null || server.maintenance() == null);
     }

@@ -81,7 +81,7 @@ public final class PlacementViews {
     }
 
     /** How many replicas a server accepts according to its latest heartbeat. Servers of the first release report no limit. */
-    static int replicasMax(@Nullable HeartbeatRequest latest) {
+    public static int replicasMax(@Nullable HeartbeatRequest latest) {
         return latest != null && latest.getVitals().hasMemory()
                 ? Math.max(0, latest.getVitals().getMemory().getReplicasMax())
                 : ServerView.UNLIMITED;
@@ -98,13 +98,15 @@ public final class PlacementViews {
         long bytes = leader == null
                 ? bytesOfVoters(shard, heartbeats)
                 : Math.max(0, leader.report().getDataBytes());
+        // A split changes neither voters nor leader, so the planner only has to leave the shard alone.
+        boolean isSplitting = operation != null && operation.order().split() != null;
         return new ShardView(
                 shard.record().id(),
                 shard.record().voters(),
                 leading,
                 bytes,
-                operation == null ? null : change(operation.order()),
-                isOnHold,
+                operation == null || isSplitting ? null : change(operation.order()),
+                isOnHold || isSplitting,
                 faults);
     }
 

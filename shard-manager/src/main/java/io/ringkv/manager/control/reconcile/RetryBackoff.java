@@ -64,7 +64,15 @@ final class RetryBackoff {
                 switch (operation.step()) {
                     case TRANSFER, FENCE_ADD -> atTarget.remove(operation.number());
                     case PREPARE, ADD -> atTarget.add(operation.number());
-                    case TRANSFER_AWAY, FENCE_REMOVE, REMOVE, CLEAN, UNDO_FENCE, UNDO_SETTLE -> {
+                    case TRANSFER_AWAY,
+                            FENCE_REMOVE,
+                            REMOVE,
+                            CLEAN,
+                            UNDO_FENCE,
+                            UNDO_SETTLE,
+                            FENCE_SPLIT,
+                            SPLIT,
+                            CREATE_CHILD -> {
                         // A copy that fails once it votes keeps its source from going.
                     }
                 }
@@ -76,19 +84,24 @@ final class RetryBackoff {
     void ended(Operation operation, long nowMillis) {
         ShardId shard = operation.order().shard();
         boolean isTransfer = operation.order().kind() == OperationKind.TRANSFER_LEADER;
+        boolean isSplit = operation.order().kind() == OperationKind.SPLIT;
         ServerId target = operation.order().target();
         if (target != null && !isTransfer) {
             endedAt(target, operation, nowMillis);
         }
         untilDamaged.remove(shard);
         switch (operation.status()) {
-            case FAILED ->
+            case FAILED -> {
                 (isTransfer ? transfersUntilMillis : allUntilMillis).put(shard, nowMillis + retryAfterMillis);
+                if (isSplit) {
+                    untilDamaged.add(shard);
+                }
+            }
             case CANCELLED -> {
                 // A recovery ends what was in progress, too, and then repair is urgent.
                 if (operation.undoGoal() == UndoGoal.CANCEL) {
                     allUntilMillis.put(shard, nowMillis + CANCELLED_FACTOR * retryAfterMillis);
-                    if (isTransfer || operation.order().kind() == OperationKind.MOVE_REPLICA) {
+                    if (isTransfer || isSplit || operation.order().kind() == OperationKind.MOVE_REPLICA) {
                         untilDamaged.add(shard);
                     }
                 }

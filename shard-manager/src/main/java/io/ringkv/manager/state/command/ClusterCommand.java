@@ -30,6 +30,8 @@ public sealed interface ClusterCommand
                 StartManagerChange,
                 AdvanceManagerChange,
                 RecoverShard,
+                PublishSplit,
+                SetSplitPolicy,
                 ChangeAccess {
 
     /**
@@ -127,6 +129,12 @@ public sealed interface ClusterCommand
 
         /** Recovers a shard from one replica, with data loss. */
         R recover(RecoverShard command);
+
+        /** Publishes both halves of a split. */
+        R publishSplit(PublishSplit command);
+
+        /** Changes the settings for automatic splits. */
+        R setSplitPolicy(SetSplitPolicy command);
 
         /** Users, roles or authentication change. */
         R changeAccess(ChangeAccess command);

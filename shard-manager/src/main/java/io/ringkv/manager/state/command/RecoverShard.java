@@ -7,6 +7,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationStatus;
+import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.VoterConfiguration;
 import io.ringkv.manager.state.ClusterState;
@@ -31,7 +32,8 @@ import java.util.TreeSet;
  *
  * @param shard which
  * @param survivor where the replica is that is left
- * @param former its Raft group: the present one, or, when an earlier recovery came to nothing, the one before
+ * @param former its Raft group: the present one, or, when an earlier recovery came to nothing, the one before; or that
+ *     of the parent, whose handover the shard is made of
  * @param group of the new incarnation; random, so the proposer generates it
  * @param loss what may be lost, for the audit trail
  */
@@ -69,7 +71,9 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         boolean ofPresent = former.equals(known.record().group())
                 && state.possibleHolders(known).contains(survivor);
         boolean ofFormer = former.equals(known.formerGroup());
-        if (!ofPresent && !ofFormer) {
+        ManagedShard parent = state.parentOf(known);
+        boolean ofParent = parent != null && former.equals(parent.record().group());
+        if (!ofPresent && !ofFormer && !ofParent) {
             return Decision.refuse(
                     ErrorCode.CONDITION_FAILED,
                     "Server " + survivor + " has no replica that shard " + shard + " could be recovered from");
@@ -82,8 +86,8 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         if (underWay != null) {
             events.add(new OperationChanged(ended(underWay)));
         }
-        ManagedShard next =
-                (underWay == null ? known : known.withReserved(underWay.epoch())).recovered(survivor, former, group);
+        ManagedShard next = (underWay == null ? known : known.withReserved(underWay.epoch()))
+                .recovered(survivor, ofParent ? null : former, group);
         events.add(new ShardRecovered(next, deletions(state, known, next), loss));
         return new Decision(events, null);
     }
@@ -97,7 +101,8 @@ public record RecoverShard(ShardId shard, ServerId survivor, GroupId former, Gro
         return new Operation(
                 operation.number(),
                 operation.order(),
-                OperationStatus.CANCELLED,
+                // A published split stands.
+                operation.step() == OperationStep.CREATE_CHILD ? OperationStatus.DONE : OperationStatus.CANCELLED,
                 operation.step(),
                 operation.epoch(),
                 operation.attempt(),

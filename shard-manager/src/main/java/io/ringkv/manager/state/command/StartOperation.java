@@ -3,6 +3,7 @@ package io.ringkv.manager.state.command;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
@@ -10,7 +11,10 @@ import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.operation.Requester;
+import io.ringkv.manager.operation.Split;
+import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.operation.StepTransitions;
+import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.RegisteredServer;
@@ -60,6 +64,10 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
     }
 
     private @Nullable String flaw(ClusterState state, CommittedShardState committed) {
+        Split split = order.split();
+        if (split != null) {
+            return flawOfSplit(state, split);
+        }
         List<ServerId> voters = committed.voters();
         ServerId source = order.source();
         if (source != null && !voters.contains(source)) {
@@ -70,6 +78,22 @@ public record StartOperation(OperationOrder order) implements ClusterCommand {
         }
         ServerId target = order.target();
         return target == null ? null : flawOfTarget(state, committed, target);
+    }
+
+    private @Nullable String flawOfSplit(ClusterState state, Split split) {
+        if (state.activeLevel() < SplitPolicy.FIRST_LEVEL) {
+            return "a split needs feature level " + SplitPolicy.FIRST_LEVEL;
+        }
+        if (state.operations().split() != null || !split.child().equals(state.nextShard())) {
+            return "another split has started meanwhile";
+        }
+        if (state.shards().size() >= ClusterSettings.MAX_FIRST_SHARDS) {
+            return "the cluster has " + state.shards().size() + " shards, which is the limit";
+        }
+        TokenRange range = state.requireShard(order.shard()).record().range();
+        return Split.divides(split.token(), range)
+                ? null
+                : "token " + split.token() + " does not divide its range " + range;
     }
 
     private @Nullable String flawOfTarget(ClusterState state, CommittedShardState committed, ServerId target) {

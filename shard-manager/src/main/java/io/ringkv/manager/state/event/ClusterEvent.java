@@ -26,6 +26,8 @@ public sealed interface ClusterEvent
                 StandbyForgotten,
                 ManagersChanged,
                 ShardRecovered,
+                ShardSplit,
+                SplitPolicySet,
                 AccessChanged {
 
     /** The state after this event; epoch and history are the concern of {@link ClusterMachine}. */
@@ -105,6 +107,12 @@ public sealed interface ClusterEvent
 
         /** A shard was recovered from one replica, with data loss. */
         R recovered(ShardRecovered event);
+
+        /** A shard was split. */
+        R split(ShardSplit event);
+
+        /** The settings for automatic splits changed. */
+        R splitPolicySet(SplitPolicySet event);
 
         /** The access rules changed. */
         R accessChanged(AccessChanged event);

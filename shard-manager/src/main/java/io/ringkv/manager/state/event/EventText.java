@@ -187,4 +187,16 @@ public final class EventText implements ClusterEvent.Cases<String> {
                 + " as incarnation " + shard.record().incarnation() + " at replica epoch "
                 + shard.record().replicaEpoch() + ": " + event.loss();
     }
+
+    @Override
+    public String split(ShardSplit event) {
+        return "shard " + event.shard() + " split: new shard " + event.split().child() + " has its tokens up to "
+                + event.split().token();
+    }
+
+    @Override
+    public String splitPolicySet(SplitPolicySet event) {
+        return "automatic splitting " + (event.policy().isOn() ? "on" : "off") + ", split size "
+                + event.policy().bytes() + " bytes";
+    }
 }

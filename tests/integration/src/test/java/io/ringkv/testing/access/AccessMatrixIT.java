@@ -175,6 +175,7 @@ final class AccessMatrixIT {
             ADMIN cluster bootstrap: --managers MANAGER
             ADMIN cluster set: replication-factor 1
             ADMIN cluster upgrade:
+            ADMIN shard split: 9
             ADMIN server drain: s9
             ADMIN server undrain: s9
             ADMIN server remove: s9

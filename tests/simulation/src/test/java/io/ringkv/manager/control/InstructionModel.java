@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.SplitShard;
 import io.ringkv.server.replica.instruction.ServerRules;
 import java.util.Set;
 import java.util.SortedSet;
@@ -32,6 +33,7 @@ final class InstructionModel {
         }
         switch (instruction.getActionCase()) {
             case CREATE -> create(server, instruction.getReplicaEpoch());
+            case CREATE_CHILD -> createChild(server, instruction);
             case PREPARE -> prepare(server, instruction);
             case CLEAN -> clean(server, instruction);
             default -> {
@@ -48,6 +50,29 @@ final class InstructionModel {
             ReplicaModel replica = new ReplicaModel(server, shard, LedgerState.LEDGER_STATE_MEMBER, epoch);
             shard.begin(replica);
         }
+    }
+
+    private void createChild(ServerModel server, Instruction instruction) {
+        if (shard.replica(server.number) == null && server.hasHandover(shard.number)) {
+            SortedSet<Integer> voters = new TreeSet<>();
+            instruction.getCreateChild().getVotersList().forEach(voter -> voters.add((int) voter.getServerId()));
+            shard.beginAsChild(
+                    new ReplicaModel(server, shard, LedgerState.LEDGER_STATE_MEMBER, instruction.getReplicaEpoch()),
+                    voters);
+        }
+    }
+
+    private void endSplit(ReplicaModel leader, int number) {
+        ShardModel child = leader.server.shard(number);
+        assertThat(child.committedEntries())
+                .as("%s: the handover ends only after the child has had a leader", shard.context())
+                .isGreaterThan(1);
+        leader.append(ShardEntry.ofSplit(
+                leader.term,
+                ShardEntry.Kind.SPLIT_END,
+                0,
+                0,
+                SplitShard.newBuilder().setChildShard(number).build()));
     }
 
     private void prepare(ServerModel server, Instruction instruction) {
@@ -128,6 +153,14 @@ final class InstructionModel {
                     remove(leader, (int) instruction.getRemoveVoter().getVoter());
                 }
             }
+            case SPLIT ->
+                leader.append(ShardEntry.ofSplit(
+                        leader.term,
+                        ShardEntry.Kind.SPLIT_BEGIN,
+                        instruction.getReplicaEpoch(),
+                        instruction.getOperation(),
+                        instruction.getSplit()));
+            case END_SPLIT -> endSplit(leader, instruction.getEndSplit().getChildShard());
             case END_STAGING -> {
                 if (isObeyed(leader, instruction)) {
                     leader.stepDown();

@@ -64,7 +64,7 @@ final class ManagersModel {
      * A group of which a member leads an empty log.
      *
      * @param shards by number
-     * @param placed is told when there are any
+     * @param placed is told when there are new ones
      */
     ManagersModel(
             SimulatedNetwork network,
@@ -219,7 +219,7 @@ final class ManagersModel {
         ClusterState before = state;
         state = applied.state();
         changedMillis = network.now();
-        if (!before.isPlaced() && state.isPlaced()) {
+        if (state.shards().size() > before.shards().size()) {
             placed.accept(state);
         }
         checks.applied(before, applied, this);

@@ -1,12 +1,14 @@
 package io.ringkv.manager.control;
 
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.SplitReport;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One replica of a shard as Ratis makes it behave towards others: terms, votes, a log, a leader that brings the others
@@ -37,6 +39,13 @@ final class ReplicaModel {
     long fenceEpoch = 1;
     long fenceOperation;
     long fenceProposed;
+
+    /** How many splits it has applied. */
+    int splits;
+
+    /** Its last split, until that is purged. */
+    @Nullable
+    SplitReport split;
 
     /** How many of its entries it knows to be committed. */
     int committed;
@@ -86,6 +95,8 @@ final class ReplicaModel {
         fenceEpoch = 1;
         fenceOperation = 0;
         copiedMillis = 0;
+        splits = 0;
+        split = null;
         restart();
     }
 
@@ -175,7 +186,10 @@ final class ReplicaModel {
 
     private void lead() {
         if (isReady() && shard.random(8) == 0) {
-            append(ShardEntry.write(term));
+            append(
+                    split != null && split.getPurging()
+                            ? ShardEntry.ofSplit(term, ShardEntry.Kind.PURGE, 0, 0, split.getRequest())
+                            : ShardEntry.write(term));
         }
         SortedSet<Integer> others = new TreeSet<>(configuration().all());
         if (staged != 0) {
@@ -311,6 +325,28 @@ final class ReplicaModel {
             if (entry.kind() == ShardEntry.Kind.FENCE && entry.epoch() > fenceEpoch) {
                 fenceEpoch = entry.epoch();
                 fenceOperation = entry.operation();
+            }
+            applySplit(entry);
+        }
+    }
+
+    private void applySplit(ShardEntry entry) {
+        if (split == null) {
+            if (entry.kind() == ShardEntry.Kind.SPLIT_BEGIN
+                    && entry.epoch() == fenceEpoch
+                    && entry.operation() == fenceOperation
+                    && entry.split().getChildShard() > shard.childAfter(splits)) {
+                split = SplitReport.newBuilder()
+                        .setRequest(entry.split())
+                        .setOperation(entry.operation())
+                        .build();
+                shard.splitApplied(++splits, entry);
+            }
+        } else if (entry.split().getChildShard() == split.getRequest().getChildShard()) {
+            if (entry.kind() == ShardEntry.Kind.SPLIT_END) {
+                split = split.toBuilder().setPurging(true).build();
+            } else if (entry.kind() == ShardEntry.Kind.PURGE) {
+                split = null;
             }
         }
     }

@@ -247,7 +247,11 @@ final class ServerModel {
                 .setCommitIndex(replica.committed)
                 .setDataBytes(shard.dataBytes)
                 .setReplicaEpoch(replica.fenceEpoch)
-                .setFenceOperation(replica.fenceOperation);
+                .setFenceOperation(replica.fenceOperation)
+                .setRangeEpoch(shard.firstRangeEpoch + replica.splits);
+        if (replica.split != null) {
+            report.setSplit(replica.split);
+        }
         if (sabotage != Sabotage.DOWN_IGNORES_SUSPICION) {
             report.setLeaderHint(replica.leads ? number : replica.leaderHint);
         }
@@ -283,5 +287,20 @@ final class ServerModel {
                         .setSilentMillis(isHidden ? Math.max(silent, SILENT_BUT_NOT_REPORTED_MILLIS) : silent));
             }
         }
+    }
+
+    /** The model of a shard, whether this server has a replica of it or not. */
+    ShardModel shard(int shardNumber) {
+        return managers.shard(shardNumber);
+    }
+
+    /** Whether one of its replicas has the handover for this child. */
+    boolean hasHandover(int child) {
+        return shards.values().stream()
+                .map(shard -> shard.replica(number))
+                .anyMatch(replica -> replica != null
+                        && replica.split != null
+                        && !replica.split.getPurging()
+                        && replica.split.getRequest().getChildShard() == child);
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.rpc.SplitShard;
 import java.util.Collections;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -12,7 +13,10 @@ final class ShardEntry {
     enum Kind {
         VOTERS,
         FENCE,
-        WRITE
+        WRITE,
+        SPLIT_BEGIN,
+        SPLIT_END,
+        PURGE
     }
 
     private final long term;
@@ -21,6 +25,7 @@ final class ShardEntry {
     private final SortedSet<Integer> before;
     private final long epoch;
     private final long operation;
+    private SplitShard split = SplitShard.getDefaultInstance();
 
     private ShardEntry(
             long term, Kind kind, SortedSet<Integer> voters, SortedSet<Integer> before, long epoch, long operation) {
@@ -42,6 +47,17 @@ final class ShardEntry {
 
     static ShardEntry fence(long term, long epoch, long operation) {
         return new ShardEntry(term, Kind.FENCE, NO_SERVERS, NO_SERVERS, epoch, operation);
+    }
+
+    static ShardEntry ofSplit(long term, Kind kind, long epoch, long operation, SplitShard split) {
+        ShardEntry entry = new ShardEntry(term, kind, NO_SERVERS, NO_SERVERS, epoch, operation);
+        entry.split = split;
+        return entry;
+    }
+
+    /** Of a step of a split. */
+    SplitShard split() {
+        return split;
     }
 
     static ShardEntry write(long term) {
@@ -101,6 +117,7 @@ final class ShardEntry {
             case VOTERS -> "voters " + voters + (before.isEmpty() ? "" : " after " + before) + " of term " + term;
             case FENCE -> "fence " + epoch + " of operation " + operation + " of term " + term;
             case WRITE -> "write of term " + term;
+            case SPLIT_BEGIN, SPLIT_END, PURGE -> kind + " for child " + split.getChildShard() + " of term " + term;
         };
     }
 }

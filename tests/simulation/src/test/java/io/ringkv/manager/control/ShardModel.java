@@ -32,6 +32,7 @@ final class ShardModel {
     final int number;
     final ByteString group;
     final long dataBytes;
+    final long firstRangeEpoch;
     final InstructionModel instructions;
     private final SimulatedNetwork network;
     private final Supplier<ClusterState> managed;
@@ -42,6 +43,9 @@ final class ShardModel {
     private final List<ShardEntry> history = new ArrayList<>();
 
     private final Set<Set<Integer>> everCommitted = new HashSet<>();
+    /** The entries that have split it, in order. */
+    private final List<ShardEntry> splits = new ArrayList<>();
+
     private SortedSet<Integer> voters;
     private long transitionTerm;
     private int lastLeader;
@@ -51,11 +55,13 @@ final class ShardModel {
     ShardModel(
             int number,
             ByteString group,
+            long firstRangeEpoch,
             SortedSet<Integer> voters,
             SimulatedNetwork network,
             Supplier<ClusterState> managed) {
         this.number = number;
         this.group = group;
+        this.firstRangeEpoch = firstRangeEpoch;
         this.managed = managed;
         this.instructions = new InstructionModel(this);
         this.network = network;
@@ -294,6 +300,7 @@ final class ShardModel {
                 && leader.isSettled()
                 && leader.staged == 0
                 && leader.committed == leader.entries()
+                && leader.split == null
                 && voters.stream().allMatch(voter -> isComplete(voter, leader));
     }
 
@@ -306,5 +313,37 @@ final class ShardModel {
             }
         });
         return holders;
+    }
+
+    /** The child of its last split, after so many; 0 before the first. A repeated split finds its token outside the range. */
+    int childAfter(int count) {
+        return count == 0 ? 0 : splits.get(count - 1).split().getChildShard();
+    }
+
+    /** A replica has applied its split of this number. */
+    void splitApplied(int count, ShardEntry entry) {
+        if (count > splits.size()) {
+            splits.add(entry);
+            assertThat(managed.get().operations().running())
+                    .as("%s: a split that was undone has no effect", context())
+                    .containsKey(entry.operation());
+        }
+        assertThat(splits.get(count - 1))
+                .as("%s: replicas apply the same splits", context())
+                .isSameAs(entry);
+    }
+
+    /** The range epoch after all splits that any replica has applied. */
+    long rangeEpoch() {
+        return firstRangeEpoch + splits.size();
+    }
+
+    /** A first replica of a split's child. */
+    void beginAsChild(ReplicaModel replica, SortedSet<Integer> firstVoters) {
+        assertThat(firstVoters)
+                .as("%s: all first replicas have the same voters", context())
+                .isEqualTo(first.voters());
+        replicas.put(replica.server.number, replica);
+        replica.begin(first);
     }
 }

@@ -117,9 +117,13 @@ final class SimulatedCluster {
     private void placed(ClusterState state) {
         for (ManagedShard shard : state.shards().values()) {
             int number = shard.record().id().value();
+            if (shards.containsKey(number)) {
+                continue;
+            }
             ShardModel model = new ShardModel(
                     number,
                     IdMessages.toBytes(shard.record().group()),
+                    shard.record().rangeEpoch(),
                     SimulationChecks.numbers(shard.record().voters()),
                     network,
                     managers::state);
@@ -255,6 +259,9 @@ final class SimulatedCluster {
                 || !SimulationChecks.numbers(shard.record().voters()).equals(model.voters())) {
             return "shard " + model.number + " has voters " + model.voters() + ", published "
                     + shard.record().voters() + ", wanted " + replicationFactor;
+        }
+        if (model.rangeEpoch() != shard.record().rangeEpoch()) {
+            return "shard " + model.number + " has a split that is not published";
         }
         if (!model.holders().equals(model.voters())) {
             return "shard " + model.number + " has replicas at " + model.holders() + ", voters " + model.voters();

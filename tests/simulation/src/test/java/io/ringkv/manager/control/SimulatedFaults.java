@@ -16,6 +16,7 @@ import io.ringkv.rpc.MaintainServer;
 import io.ringkv.rpc.PauseOperations;
 import io.ringkv.rpc.RemoveServer;
 import io.ringkv.rpc.SetReplicationFactor;
+import io.ringkv.rpc.StartSplit;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -30,6 +31,7 @@ final class SimulatedFaults {
     private static final int WINDOW_MILLIS = 90_000;
     private static final int LONG_MILLIS = 60_000;
     private static final int SHORT_MILLIS = 5_000;
+    private static final int SHARDS_MOST = 6;
     private static final int FIRST_OPERATOR_CHOICE = 11;
     private static final int LAST_OPERATOR_CHOICE = 20;
 
@@ -113,7 +115,8 @@ final class SimulatedFaults {
                 cluster.ask(ChangeRequest.newBuilder()
                         .setPauseOperations(PauseOperations.newBuilder().setPaused(random(2) == 0)));
             case 18 -> cancel();
-            case 19, 20 -> move();
+            case 19 -> move();
+            case 20 -> splitOrMove();
             case 21, 22 -> fault(cluster.managers);
             case 23 -> allManagersFail();
             case 24 -> cluster.shards.values().forEach(this::deposeLeader);
@@ -199,6 +202,17 @@ final class SimulatedFaults {
             cluster.ask(ChangeRequest.newBuilder()
                     .setCancelOperation(CancelOperation.newBuilder().setNumber(number)));
         }
+    }
+
+    /** A split takes a few seconds, so a further fault is aimed at it. */
+    private void splitOrMove() {
+        if (cluster.shards.size() >= SHARDS_MOST) {
+            move();
+            return;
+        }
+        cluster.ask(ChangeRequest.newBuilder()
+                .setStartSplit(StartSplit.newBuilder().setShard(1 + random(cluster.shards.size()))));
+        cluster.queue.in(random(SHORT_MILLIS), this::any);
     }
 
     /** An operator moves or replaces a random replica, whether that makes sense or not. */

@@ -18,6 +18,7 @@ import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.event.OperationChanged;
 import io.ringkv.manager.state.event.ReplicasChanged;
+import io.ringkv.manager.state.event.ShardSplit;
 import io.ringkv.manager.state.event.ShardsPlaced;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -68,6 +69,13 @@ final class SimulationChecks {
                         .as(
                                 "%s: published voters of shard %s were committed: %s",
                                 network.context(), changed.shard(), changed.voters())
+                        .isTrue();
+            } else if (recorded.event() instanceof ShardSplit split) {
+                assertThat(applied.state().requireShard(split.shard()).record().rangeEpoch())
+                        .as("%s: a published split was applied", network.context())
+                        .isEqualTo(shard(split.shard()).rangeEpoch());
+                assertThat(applied.state().shardMap().isComplete())
+                        .as("%s: the shards cover the ring once", network.context())
                         .isTrue();
             } else if (recorded.event() instanceof ShardsPlaced) {
                 assertThat(applied.state().activeLevel())

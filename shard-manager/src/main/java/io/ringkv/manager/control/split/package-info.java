@@ -1,0 +1,5 @@
+/** Decides when shards are split, and creates their children. See docs/splitting.md. */
+@NullMarked
+package io.ringkv.manager.control.split;
+
+import org.jspecify.annotations.NullMarked;

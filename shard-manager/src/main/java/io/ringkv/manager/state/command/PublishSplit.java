@@ -1,0 +1,53 @@
+package io.ringkv.manager.state.command;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.manager.operation.Operation;
+import io.ringkv.manager.operation.Split;
+import io.ringkv.manager.operation.SplitPolicy;
+import io.ringkv.manager.operation.StepTransitions;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.event.OperationChanged;
+import io.ringkv.manager.state.event.ShardSplit;
+import java.util.List;
+
+/**
+ * Publishes both halves of a split that a replica has applied. An applied split is final, so it is published whatever has
+ * become of its operation, which may be cancelled, or lost with the managers.
+ *
+ * @param group the group of that replica; a recovery with data loss drops a split that was not published
+ */
+public record PublishSplit(ShardId shard, GroupId group, Split split) implements ClusterCommand {
+    @Override
+    public Decision decide(ClusterState state) {
+        ManagedShard parent = state.shards().get(shard);
+        if (parent == null
+                || state.level() < SplitPolicy.FIRST_LEVEL
+                || !parent.record().group().equals(group)
+                || state.shards().containsKey(split.child())
+                || !Split.divides(split.token(), parent.record().range())) {
+            return Decision.refuse(
+                    ErrorCode.CONDITION_FAILED,
+                    "Shard " + shard + " cannot give the tokens up to " + split.token() + " to a new shard "
+                            + split.child());
+        }
+        ShardSplit published = new ShardSplit(shard, split);
+        Operation running = state.operations().of(shard);
+        return running == null || !split.equals(running.order().split())
+                ? Decision.of(published)
+                : new Decision(List.of(published, new OperationChanged(StepTransitions.splitPublished(running))), null);
+    }
+
+    @Override
+    public boolean isLeadersDecision() {
+        return true;
+    }
+
+    @Override
+    public <R> R match(Cases<R> cases) {
+        return cases.publishSplit(this);
+    }
+}

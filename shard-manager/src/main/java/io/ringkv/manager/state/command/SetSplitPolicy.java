@@ -1,0 +1,34 @@
+package io.ringkv.manager.state.command;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.manager.operation.SplitPolicy;
+import io.ringkv.manager.state.ClusterState;
+import io.ringkv.manager.state.Decision;
+import io.ringkv.manager.state.event.SplitPolicySet;
+
+/** Turns automatic splitting on or off, and sets its size limit. */
+public record SetSplitPolicy(SplitPolicy policy) implements ClusterCommand {
+    @Override
+    public Decision decide(ClusterState state) {
+        if (policy.equals(state.operations().splitPolicy())) {
+            return Decision.nothing();
+        }
+        return state.level() < SplitPolicy.FIRST_LEVEL
+                ? Decision.refuse(
+                        ErrorCode.SAFETY_REFUSED,
+                        "Splits need feature level " + SplitPolicy.FIRST_LEVEL + ", and the cluster is at level "
+                                + state.level(),
+                        "Run ringkv cluster upgrade.")
+                : Decision.of(new SplitPolicySet(policy));
+    }
+
+    @Override
+    public boolean isLeadersDecision() {
+        return false;
+    }
+
+    @Override
+    public <R> R match(Cases<R> cases) {
+        return cases.setSplitPolicy(this);
+    }
+}

@@ -1,0 +1,297 @@
+package io.ringkv.manager.control;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.shardmap.ServerState;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.manager.control.admin.AdminHandler;
+import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.log.SplitMessages;
+import io.ringkv.manager.operation.OperationOrder;
+import io.ringkv.manager.operation.Split;
+import io.ringkv.manager.state.BootstrapRecord;
+import io.ringkv.manager.state.Clusters;
+import io.ringkv.manager.state.LoggedCommand;
+import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.RegisterServer;
+import io.ringkv.manager.state.command.SettleLeaders;
+import io.ringkv.rpc.ChangeReply;
+import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.Instruction;
+import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.RecoverShard;
+import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.rpc.SetAutoSplit;
+import io.ringkv.rpc.ShardStatus;
+import io.ringkv.rpc.StartSplit;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What the leading manager makes of scripted reports about sizes, load and handovers. Three servers, two shards. */
+class SplitControlTest extends LeadingManager {
+    private static final long MIB = 1 << 20;
+
+    private final AdminHandler admin = new AdminHandler(
+            log, (command, term, epoch) -> log.propose(new LoggedCommand(2, 1, SELF, term, epoch, command)));
+
+    @Test
+    void logsNothingAboutSplitsAtLevelOne() {
+        start(1, null);
+        int entries = log.entries.size();
+
+        assertThatThrownBy(() -> split(1, false)).hasMessageContaining("feature level 2");
+        assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setOn(true))).hasMessageContaining("feature level 2");
+        assertThat(log.entries).hasSize(entries);
+    }
+
+    @Test
+    void splitsALargeShardOnlyAfterAutomaticSplittingIsTurnedOn() {
+        start(2, false);
+        edit(2, report -> report.setDataBytes(300 * MIB));
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+
+        set(SetAutoSplit.newBuilder().setSize("512MiB").setOn(true));
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+
+        set(SetAutoSplit.newBuilder().setSize("256MiB"));
+        pass(4);
+        assertThat(order().reason()).startsWith("split-large");
+        assertThat(order().shard()).isEqualTo(new ShardId(2));
+        assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setSize("1KiB"))).hasMessageContaining("1MiB to 1TiB");
+    }
+
+    @Test
+    void namesTheLimitThatPreventsASplit() {
+        start(2, true);
+        server(3).allowsReplicas(2);
+        edit(1, report -> report.setDataBytes(2_000 * MIB));
+        pass(20);
+        assertThat(controller.notices())
+                .anyMatch(notice -> notice.contains("s3 holds 2 replicas, and its memory budget allows 2"));
+
+        server(3).allowsReplicas(3);
+        pass(4);
+        assertThat(controller.notices()).anyMatch(notice -> notice.contains("ringkv shard split 1 --force"));
+        assertThatThrownBy(() -> split(1, false)).hasMessageContaining("more than 1024 MiB");
+
+        edit(1, report -> report.setSessionBytes(16 * MIB));
+        pass(1);
+        assertThatThrownBy(() -> split(1, true)).hasMessageContaining("session table");
+
+        edit(1, report -> report.setSessionBytes(0));
+        pass(1);
+        HeartbeatCache.Reception unused = controller.heartbeat(
+                id(2),
+                server(2).heartbeat(++server(2).sequence, 1).toBuilder()
+                        .setDiskTotalBytes(9_000 * MIB)
+                        .setDiskFreeBytes(3_000 * MIB)
+                        .build());
+        assertThatThrownBy(() -> split(1, true)).hasMessageContaining("needs 4000 MiB");
+
+        pass(1);
+        assertThat(split(1, true).getChildShard()).isEqualTo(3);
+        assertThat(split(1, true).getChanged()).isFalse();
+    }
+
+    @Test
+    void splitsABusyShardAtTheMedianButNamesAHotTag() {
+        start(2, true);
+        load(90, 100);
+        assertThat(status().getShards(0).getHotSpot()).as("not yet for long").isEmpty();
+
+        load(90, 80);
+        assertThat(status().getShards(0).getHotSpot()).contains("90% of them for the hash tag {cart}");
+        assertThat(log.state().operations().split()).isNull();
+
+        load(5, 24);
+        assertThat(status().getShards(0).getHotSpot()).isEmpty();
+        assertThat(order().reason()).startsWith("split-busy");
+        assertThat(Objects.requireNonNull(order().split()).token()).isEqualTo(new Token(77));
+    }
+
+    @Test
+    void countsTheChildsHalfOnceAndStopsSplittingAHashTag() {
+        start(2, true);
+        edit(1, report -> report.setKeys(100).setDataBytes(400 * MIB));
+        applySplit(7);
+        createChild(report -> report.setKeys(30).setDataBytes(10 * MIB));
+        pass(2);
+        assertThat(status().getShardsList()).extracting(ShardStatus::getKeys).containsExactly(70L, 0L, 30L);
+        assertThat(status().getServers(0).getKeys()).isEqualTo(100);
+        assertThat(server(1).beat()).anyMatch(Instruction::hasEndSplit);
+
+        edit(1, report -> report.setKeys(80).getSplitBuilder().setPurging(true));
+        pass(1);
+        assertThat(status().getShards(0).getKeys()).isEqualTo(70);
+
+        edit(1, report -> report.clearSplit().setDataBytes(390 * MIB));
+        pass(20);
+        assertThat(log.state().operations().split()).isNull();
+        assertThat(controller.notices()).anyMatch(notice -> notice.contains("is not split again"));
+    }
+
+    @Test
+    void createsNoFirstReplicaFromAHandoverThatARecoveryMade() {
+        start(2, false);
+        applySplit(0);
+
+        assertThat(server(1).beat()).noneMatch(Instruction::hasCreateChild);
+    }
+
+    @Test
+    void recoversAnUnbornChildFromTheHandoverAndItsParentWithTheSplit() {
+        start(2, false);
+        applySplit(7);
+        Instruction first = instruction(Instruction::hasCreateChild);
+        assertThat(first.getReplicaEpoch()).isEqualTo(2);
+        assertThat(first.getCreateChild().getVotersCount()).isEqualTo(3);
+        assertThatThrownBy(() -> recover(3)).hasMessageContaining("not known to have lost its majority");
+
+        for (int lost : List.of(2, 3)) {
+            servers.remove(lost);
+            var unused = log.propose(new LoggedCommand(
+                    2, 1, SELF, controller.term(), new MarkServer(id(lost), ServerState.ACTIVE, ServerState.DOWN)));
+        }
+        leadAgain(5);
+        pass(8);
+        recover(3);
+
+        Instruction again = instruction(Instruction::hasCreateChild);
+        assertThat(again.getIncarnation()).isEqualTo(2);
+        assertThat(again.getGroupId()).isNotEqualTo(first.getGroupId());
+        assertThat(again.getCreateChild().getVotersCount()).isEqualTo(1);
+
+        recover(1);
+
+        assertThat(instruction(Instruction::hasRecover).getRecover().getSplit().getChildShard())
+                .isEqualTo(3);
+    }
+
+    private void start(int level, @Nullable Boolean autoSplit) {
+        BootstrapRecord record = Clusters.bootstrapRecord(3, 2, 3);
+        lead(new BootstrapRecord(
+                record.cluster(),
+                record.managerGroup(),
+                record.managers(),
+                record.settings().withAutoSplit(autoSplit)));
+        record.managers().forEach(manager -> controller.upgrade().managers().supports(manager.id(), level));
+        for (int number = 1; number <= 3; number++) {
+            propose(new RegisterServer(id(number), "", Clusters.addresses(number), "", "2.0", level));
+            server(number).beat();
+        }
+        pass(4);
+        for (int shard = 1; shard <= 2; shard++) {
+            edit(
+                    shard,
+                    report -> report.setLedgerState(LedgerState.LEDGER_STATE_MEMBER)
+                            .setRangeEpoch(1)
+                            .setLastLogIndex(9));
+            server(shard).leads(shard, 1);
+        }
+        pass(4);
+        var unused = log.propose(new LoggedCommand(
+                2,
+                1,
+                SELF,
+                controller.term(),
+                new SettleLeaders(List.copyOf(log.state().shards().keySet()))));
+        pass(1);
+    }
+
+    private void pass(int ticks) {
+        for (int i = 0; i < ticks; i++) {
+            beatAll(1);
+            tick(1);
+        }
+    }
+
+    private void edit(int shard, Consumer<ReplicaReport.Builder> change) {
+        for (Server server : servers.values()) {
+            ReplicaReport.Builder report = Objects.requireNonNull(server.replicas.get(shard)).toBuilder();
+            change.accept(report);
+            server.replicas.put(shard, report.build());
+        }
+    }
+
+    /** Shard 1 gets 2000 requests/s. */
+    private void load(int hotPercent, int ticks) {
+        for (int i = 0; i < ticks; i++) {
+            edit(
+                    1,
+                    report -> report.getLoadBuilder()
+                            .setRequests(report.getLoad().getRequests() + 1_000)
+                            .setMedianToken(77)
+                            .setHotPercent(hotPercent)
+                            .setHotKey(ByteString.copyFromUtf8("user{cart}7")));
+            pass(1);
+        }
+    }
+
+    /** Shard 1 applies a split of which the manager has no operation. */
+    private void applySplit(long operation) {
+        Split split = new Split(Split.middleOf(shard(1).record().range()), new ShardId(3), new GroupId(new UUID(5, 5)));
+        edit(
+                1,
+                report -> report.setRangeEpoch(2)
+                        .getSplitBuilder()
+                        .setRequest(SplitMessages.toMessage(split))
+                        .setOperation(operation));
+        pass(1);
+        assertThat(log.state().childOf(shard(1))).isEqualTo(shard(3));
+    }
+
+    private void createChild(Consumer<ReplicaReport.Builder> content) {
+        ReplicaReport child = ReplicaReport.newBuilder()
+                .setShard(3)
+                .setGroupId(IdMessages.toBytes(shard(3).record().group()))
+                .setLedgerState(LedgerState.LEDGER_STATE_MEMBER)
+                .setLifeCycle("RUNNING")
+                .setRangeEpoch(2)
+                .build();
+        servers.values().forEach(server -> server.replicas.put(3, child));
+        edit(3, content);
+        server(3).leads(3, 2);
+        pass(1);
+    }
+
+    private Instruction instruction(Predicate<Instruction> wanted) {
+        return server(1).beat().stream().filter(wanted).findFirst().orElseThrow();
+    }
+
+    private OperationOrder order() {
+        return Objects.requireNonNull(log.state().operations().split()).order();
+    }
+
+    private ChangeReply split(int shard, boolean force) {
+        return change(ChangeRequest.newBuilder()
+                .setStartSplit(StartSplit.newBuilder().setShard(shard).setForce(force)));
+    }
+
+    private void set(SetAutoSplit.Builder setting) {
+        change(ChangeRequest.newBuilder().setSetAutoSplit(setting));
+    }
+
+    private void recover(int shard) {
+        change(ChangeRequest.newBuilder()
+                .setRecoverShard(RecoverShard.newBuilder().setShard(shard).setAcceptLoss(true)));
+    }
+
+    private ChangeReply change(ChangeRequest.Builder request) {
+        ChangeReply reply =
+                admin.change(request.build(), controller).toCompletableFuture().join();
+        controller.stateChanged(log.state());
+        return reply;
+    }
+}
