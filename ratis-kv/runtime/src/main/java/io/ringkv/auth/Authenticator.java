@@ -70,12 +70,12 @@ final class Authenticator {
             // A token cannot be guessed, so failures of others need not hold it up.
             return CompletableFuture.completedFuture(tokenDigest);
         }
+        TokenBucket guesses = available(
+                host + " " + Math.floorMod(claim.user().hashCode(), NAME_SLOTS), GUESSES_BURST, GUESS_INTERVAL_MILLIS);
         CompletableFuture<ByteString> same = running.get(guess);
         if (same != null) {
             return same;
         }
-        TokenBucket guesses = available(
-                host + " " + Math.floorMod(claim.user().hashCode(), NAME_SLOTS), GUESSES_BURST, GUESS_INTERVAL_MILLIS);
         if (right.get(guess) != null) {
             return CompletableFuture.completedFuture(stored.getHash());
         }
