@@ -18,7 +18,7 @@ import io.ringkv.gateway.api.JsonLinesProtocol;
 import io.ringkv.gateway.http.HttpProtocol;
 import io.ringkv.gateway.http.OriginCheck;
 import io.ringkv.gateway.http.Routes;
-import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.gateway.net.Protocol;
@@ -60,10 +60,8 @@ public final class Gateway implements AutoCloseable {
     private final Owner owner;
     private final EventLoops loop;
     private final Acceptor acceptor;
-    private final Store store;
     private final SignIn signIn;
-    private final Caller anonymous;
-    private final ChannelCache anonymousChannels;
+    private final ChannelCache memberChannels;
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private volatile @Nullable RingKvClient client;
@@ -99,16 +97,15 @@ public final class Gateway implements AutoCloseable {
         MemoryLimit memory = new MemoryLimit(Math.max(MEMORY_BYTES_MIN, owner.heapBytes / HEAP_SHARE));
         this.acceptor = new Acceptor(owner.loops, loop, memory, config.pipelineDepth(), owner.tls);
         this.signIn = signIn;
-        this.anonymous = signIn.anonymous(null);
-        this.anonymousChannels = new ChannelCache(owner.loops.withoutMembership(), CHANNELS_MAX);
-        this.store = new Store(this::anonymousClient, loop.group());
+        this.memberChannels =
+                new ChannelCache(owner.loops.withAuthorization(signIn::memberAuthorization), CHANNELS_MAX);
         signIn.onNewMemberAuthorization(() -> {
             RingKvClient existing = client;
             if (existing != null) {
                 MemberClients.reconnect(existing);
             }
         });
-        HttpApi.addTo(routes, store);
+        HttpApi.addTo(routes);
         owner.health.addTo(routes);
     }
 
@@ -127,18 +124,13 @@ public final class Gateway implements AutoCloseable {
         return existing == null ? connect() : existing;
     }
 
-    /**
-     * The client for requests that have no credentials.
-     *
-     * @throws RingKvException UNAUTHENTICATED while authentication is enabled
-     */
-    public RingKvClient anonymousClient() {
-        return anonymous.view(client());
+    private Login newLogin() {
+        return new Login(signIn, caller -> caller.view(client()));
     }
 
-    /** Channels for such requests, on which this process does not count as a member. */
-    public ChannelCache anonymousChannels() {
-        return anonymousChannels;
+    /** Channels on which this process is a member. A call for a user needs {@link Caller#forwarding}. */
+    public ChannelCache memberChannels() {
+        return memberChannels;
     }
 
     private synchronized RingKvClient connect() {
@@ -170,9 +162,9 @@ public final class Gateway implements AutoCloseable {
         List<String> hosts = new ArrayList<>(config.allowedHosts());
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
         OriginCheck origins = new OriginCheck(hosts);
-        Supplier<Protocol> http = () -> new HttpProtocol(routes, origins);
-        open("resp", config.resp(), RespProtocol.factory(store, InstantSource.system()));
-        open("json", config.json(), () -> new JsonLinesProtocol(store));
+        Supplier<Protocol> http = () -> new HttpProtocol(routes, origins, newLogin());
+        open("resp", config.resp(), RespProtocol.factory(this::newLogin, InstantSource.system()));
+        open("json", config.json(), () -> new JsonLinesProtocol(newLogin()));
         open("http", config.http(), http);
         if (config.http().kind() == PortSetting.Kind.AUTO) {
             openDefaultPort(http, neighbours);
@@ -265,7 +257,7 @@ public final class Gateway implements AutoCloseable {
         if (existing != null) {
             existing.close();
         }
-        anonymousChannels.close();
+        memberChannels.close();
         loop.close();
     }
 }

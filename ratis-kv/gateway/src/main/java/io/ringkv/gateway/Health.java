@@ -62,8 +62,8 @@ public final class Health {
     }
 
     void addTo(Routes routes) {
-        routes.get("/livez", request -> report(liveness, request));
-        routes.get("/readyz", request -> report(readiness, request));
+        routes.getPublic("/livez", request -> report(liveness, request));
+        routes.getPublic("/readyz", request -> report(readiness, request));
     }
 
     private static Response report(List<Check> checks, Request request) {

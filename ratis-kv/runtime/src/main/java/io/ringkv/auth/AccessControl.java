@@ -170,15 +170,15 @@ public final class AccessControl implements SignIn, AutoCloseable {
     public CompletableFuture<Caller> authenticate(
             @Nullable String authorization, PeerIdentity peer, @Nullable SocketAddress remote, String action) {
         Caller caller = new Caller(this, authorization, peer, remote, null);
-        return caller.prepare().thenApply(checked -> {
+        return caller.prepare(true).thenApply(checked -> {
             caller.require(Requirement.USER, action);
             return caller;
         });
     }
 
     @Override
-    public Caller anonymous(@Nullable SocketAddress remote) {
-        return new Caller(this, null, new PeerIdentity(false, false, null), remote, null);
+    public Caller withoutSecret(PeerIdentity peer, @Nullable SocketAddress remote) {
+        return new Caller(this, null, peer, remote, null);
     }
 
     @Override

@@ -95,7 +95,7 @@ final class CallGuard implements ServerInterceptor {
         GuardedCall(ServerCall<Q, P> call, Caller caller) {
             super(call);
             this.caller = caller;
-            this.signedIn = caller.prepare();
+            this.signedIn = caller.prepare(false);
             this.awaitsHello = !call.getMethodDescriptor().getType().clientSendsOneMessage();
         }
 

@@ -16,8 +16,11 @@ import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.SignInStatus;
 import io.ringkv.rpc.support.AuthHeaders;
+import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.HexFormat;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -58,8 +61,12 @@ public final class Caller {
         this.claim = Claim.of(authorization, isUnverified ? new PeerIdentity(peer.encrypted(), false, null) : peer);
         this.encrypted = peer.encrypted();
         if (remote instanceof InetSocketAddress socket) {
-            this.host = socket.getHostString();
-            this.address = (host.contains(":") ? "[" + host + "]" : host) + ":" + socket.getPort();
+            String name = socket.getHostString();
+            // Whoever has one IPv6 address usually has all of its /64.
+            this.host = socket.getAddress() instanceof Inet6Address ip
+                    ? HexFormat.of().formatHex(ip.getAddress(), 0, Long.BYTES)
+                    : name;
+            this.address = (name.contains(":") ? "[" + name + "]" : name) + ":" + socket.getPort();
         } else {
             this.host = "";
             this.address = "";
@@ -90,7 +97,43 @@ public final class Caller {
      * @throws RingKvException as {@link #require}
      */
     public RingKvClient view(RingKvClient member) {
-        return MemberClients.onBehalfOf(member, describe(require(Requirement.USER, "a request to the gateway")));
+        return MemberClients.onBehalfOf(member, vouched());
+    }
+
+    /** The same as {@link #view} for a member's channel. */
+    public ClientInterceptor forwarding() {
+        return AuthHeaders.forwarding(vouched(), null);
+    }
+
+    /**
+     * Names the user even while authentication is disabled, so that its leases and idempotency keys stay its own when
+     * that changes. The name must be proved, because the receiver may already enforce newer rules.
+     */
+    private OnBehalfOf vouched() {
+        Rights rights = require(Requirement.USER, "a request to the gateway");
+        return describe(rights.user().isEmpty() && !claim.user().isEmpty() ? proved() : rights);
+    }
+
+    private synchronized Rights proved() {
+        return Objects.requireNonNullElse(
+                access.policy().rightsOf(claim, proof.getNow(ByteString.EMPTY)), Rights.UNCHECKED);
+    }
+
+    /** Whether {@link #rights} is known to succeed without another check. */
+    @SuppressWarnings("ReferenceEquality") // each version of the rules has one policy
+    public boolean isAccepted() {
+        Policy policy = access.trustedPolicy();
+        if (policy == null) {
+            return false;
+        }
+        Checked last = checked;
+        return (last != null && last.policy == policy)
+                || (!policy.rules().getEnabled() && !userExists())
+                || !proved().user().isEmpty();
+    }
+
+    private boolean userExists() {
+        return access.policy().rightsOf(claim.user()) != null;
     }
 
     private OnBehalfOf describe(Rights rights) {
@@ -177,10 +220,14 @@ public final class Caller {
         return request != null || forwarded == null || forwarded.getUser().isEmpty() ? request : forwarded;
     }
 
-    /** Starts checking the password if that is needed, and completes when {@link #rights} no longer has to wait. */
-    synchronized CompletableFuture<ByteString> prepare() {
+    /**
+     * Starts checking the password if that is needed, and completes when {@link #rights} no longer has to wait.
+     *
+     * @param vouches whether this process will name the caller to others; see {@link #vouched}
+     */
+    synchronized CompletableFuture<ByteString> prepare(boolean vouches) {
         Policy policy = access.policy();
-        if (policy.rules().getEnabled() && claim.needsHash()) {
+        if (claim.needsHash() && (policy.rules().getEnabled() || (vouches && userExists()))) {
             try {
                 proof = access.authenticator.prove(policy, claim, host);
             } catch (RingKvException e) {
@@ -236,6 +283,10 @@ public final class Caller {
     private AuditLog.Event event(String event, @Nullable OnBehalfOf request, String action, String result) {
         OnBehalfOf other = other(request);
         String user = isMember() ? (other == null ? Rights.MEMBER.user() : other.getUser()) : claim.user();
+        if (event.equals("sign-in-failed") && claim.needsHash() && !userExists()) {
+            // It may be a secret in the wrong field, or the secret part of a mistyped token.
+            user = "(unknown)";
+        }
         String origin = origin(request);
         return new AuditLog.Event(event, user, origin, origin.equals(address) ? "" : address, action, result);
     }

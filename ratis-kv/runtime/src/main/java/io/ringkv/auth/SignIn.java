@@ -27,8 +27,13 @@ public interface SignIn {
     CompletableFuture<Caller> authenticate(
             @Nullable String authorization, PeerIdentity peer, @Nullable SocketAddress remote, String action);
 
+    /** A caller that has sent no password or token. It is the user of its certificate, if it has one. */
+    Caller withoutSecret(PeerIdentity peer, @Nullable SocketAddress remote);
+
     /** A caller without credentials, which is refused everything while authentication is enabled. */
-    Caller anonymous(@Nullable SocketAddress remote);
+    default Caller anonymous(@Nullable SocketAddress remote) {
+        return withoutSecret(new PeerIdentity(false, false, null), remote);
+    }
 
     /** The authorization with which this process is a member on plaintext ports; null before it has one. */
     @Nullable

@@ -17,6 +17,7 @@ import io.ringkv.rpc.User;
 import io.ringkv.rpc.support.AccessRulesFile;
 import io.ringkv.rpc.support.Secrets;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -78,6 +79,31 @@ final class SignInTest {
         assertThat(accepts("right", "b")).isTrue();
         nanos += TimeUnit.MILLISECONDS.toNanos(Authenticator.GUESS_INTERVAL_MILLIS);
         assertThat(accepts("right", "a")).isTrue();
+    }
+
+    @Test
+    void aThrottledAddressCannotCompareGuessesWithAPasswordThatIsBeingHashed() {
+        for (int i = 0; i < Authenticator.GUESSES_BURST; i++) {
+            assertThat(accepts("wrong " + i, "a")).isFalse();
+        }
+        assertThat(start("right", "b")).isNotDone();
+
+        assertThatThrownBy(() -> assertThat(start("right", "a")).isNotDone()).hasMessageContaining("SIGN_IN_THROTTLED");
+    }
+
+    @Test
+    void theAddressesOfOneIpv6NetworkShareTheirGuesses(@TempDir Path directory) throws Exception {
+        try (AccessControl access = server(directory)) {
+            access.enforce(RULES);
+            for (int i = 0; i <= Authenticator.GUESSES_BURST; i++) {
+                InetSocketAddress from = new InetSocketAddress("2001:db8::" + (i + 1), 1);
+                CompletableFuture<Caller> guess = access.authenticate("Bearer rkv.ann." + i, PLAINTEXT, from, "test");
+
+                assertThatThrownBy(guess::join)
+                        .hasMessageContaining(
+                                i < Authenticator.GUESSES_BURST ? "UNAUTHENTICATED" : "SIGN_IN_THROTTLED");
+            }
+        }
     }
 
     @Test

@@ -395,8 +395,8 @@ public final class ManagerProcess implements AutoCloseable {
         Gateway opened = closing.add(new Gateway(config.gateway(), owner, access));
         ManagerMetrics.bind(metrics.registry(), raft);
         closing.add(metrics).addSource(this::sample);
-        MetricsRoute.add(opened.routes(), metrics, access);
-        WebConsole.add(opened.routes(), opened::anonymousClient, opened.anonymousChannels(), () -> self().label());
+        MetricsRoute.add(opened.routes(), metrics);
+        WebConsole.add(opened.routes(), opened.memberChannels(), () -> self().label());
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();

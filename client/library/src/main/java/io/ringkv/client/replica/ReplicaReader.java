@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import io.grpc.Channel;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.replica.KeyReplica.Role;
 import io.ringkv.common.Sha256;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * Sends stale reads to chosen replicas. Unlike the client it never retries and never turns to another replica, so each
@@ -50,7 +52,7 @@ public final class ReplicaReader {
     private static final ScanOp EMPTY_RANGE =
             ScanOp.newBuilder().setStart(ANY).setEnd(ANY).setLimit(1).build();
 
-    private final ChannelCache channels;
+    private final Function<HostPort, Channel> channels;
     private final ShardMap map;
     private final long timeoutMillis;
 
@@ -59,6 +61,11 @@ public final class ReplicaReader {
      * @param timeout of each request
      */
     public ReplicaReader(ChannelCache channels, ShardMap map, Duration timeout) {
+        this(channels::to, map, timeout);
+    }
+
+    /** The same with any source of channels. */
+    public ReplicaReader(Function<HostPort, Channel> channels, ShardMap map, Duration timeout) {
         this.channels = channels;
         this.map = map;
         this.timeoutMillis = timeout.toMillis();
@@ -149,7 +156,7 @@ public final class ReplicaReader {
                         .setConsistency(consistency)
                         .setBudgetMillis((int) timeoutMillis))
                 .build();
-        KvGrpc.KvStub stub = KvGrpc.newStub(channels.to(HostPort.parse(server.clientAddress())))
+        KvGrpc.KvStub stub = KvGrpc.newStub(channels.apply(HostPort.parse(server.clientAddress())))
                 .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS);
         return Unary.call(stub::execute, request).handle((answer, failure) -> {
             if (failure != null) {

@@ -10,7 +10,6 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.Future;
-import io.ringkv.rpc.OnBehalfOf;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -82,12 +81,6 @@ public final class EventLoops implements AutoCloseable {
      */
     public EventLoops withAuthorization(Supplier<@Nullable String> authorization) {
         return new EventLoops(group, connections, tls, List.of(AuthHeaders.authorizing(authorization)));
-    }
-
-    /** The same loops, for channels whose calls are anonymous even if they present a member's certificate. */
-    public EventLoops withoutMembership() {
-        return new EventLoops(
-                group, connections, tls, List.of(AuthHeaders.forwarding(OnBehalfOf.getDefaultInstance(), null)));
     }
 
     List<ClientInterceptor> interceptors() {

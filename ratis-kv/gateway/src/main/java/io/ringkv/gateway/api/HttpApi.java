@@ -30,36 +30,29 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes under {@code /v1/}, and the OpenAPI document that describes them. */
 public final class HttpApi {
-    private final Store store;
-    private final JsonApi api;
-
-    private HttpApi(Store store) {
-        this.store = store;
-        this.api = new JsonApi(store);
-    }
+    private HttpApi() {}
 
     /** Adds the routes. */
-    public static void addTo(Routes routes, Store store) {
-        HttpApi http = new HttpApi(store);
-        routes.add("GET", "/v1/kv/{key}", http::get);
-        routes.add("PUT", "/v1/kv/{key}", http::put);
+    public static void addTo(Routes routes) {
+        routes.add("GET", "/v1/kv/{key}", HttpApi::get);
+        routes.add("PUT", "/v1/kv/{key}", HttpApi::put);
         // The method of curl -d.
-        routes.add("POST", "/v1/kv/{key}", http::put);
-        routes.add("DELETE", "/v1/kv/{key}", http::delete);
-        routes.add("POST", "/v1/increment/{key}", http::increment);
-        routes.add("POST", "/v1/batch", http::batch);
-        routes.add("POST", "/v1/txn", http::transaction);
-        routes.add("DELETE", "/v1/prefix/{prefix}", http.withPath("prefix", JsonApi::deletePrefix));
-        routes.add("GET", "/v1/history/{key}", http.withPath("key", JsonHistory::history));
-        routes.add("GET", "/v1/watch/{key}", new WatchRoute(store));
-        routes.add("GET", "/v1/ttl/{key}", http.withPath("key", JsonLeases::ttl));
-        routes.add("POST", "/v1/leases", http::grant);
-        routes.add("GET", "/v1/leases", request -> http.run(request, Fields.ofQuery(request), JsonLeases::list));
-        routes.add("PUT", "/v1/leases/{lease}", http.withPath("lease", JsonLeases::renew));
-        routes.add("DELETE", "/v1/leases/{lease}", http.withPath("lease", JsonLeases::revoke));
-        routes.add("GET", "/v1/scan", http::scan);
-        routes.add("GET", "/v1/status", http::status);
-        routes.get("/openapi.json", request -> Response.of(200, "application/json", openApi()));
+        routes.add("POST", "/v1/kv/{key}", HttpApi::put);
+        routes.add("DELETE", "/v1/kv/{key}", HttpApi::delete);
+        routes.add("POST", "/v1/increment/{key}", HttpApi::increment);
+        routes.add("POST", "/v1/batch", HttpApi::batch);
+        routes.add("POST", "/v1/txn", HttpApi::transaction);
+        routes.add("DELETE", "/v1/prefix/{prefix}", withPath("prefix", JsonApi::deletePrefix));
+        routes.add("GET", "/v1/history/{key}", withPath("key", JsonHistory::history));
+        routes.add("GET", "/v1/watch/{key}", new WatchRoute());
+        routes.add("GET", "/v1/ttl/{key}", withPath("key", JsonLeases::ttl));
+        routes.add("POST", "/v1/leases", HttpApi::grant);
+        routes.add("GET", "/v1/leases", request -> run(request, Fields.ofQuery(request), JsonLeases::list));
+        routes.add("PUT", "/v1/leases/{lease}", withPath("lease", JsonLeases::renew));
+        routes.add("DELETE", "/v1/leases/{lease}", withPath("lease", JsonLeases::revoke));
+        routes.add("GET", "/v1/scan", HttpApi::scan);
+        routes.add("GET", "/v1/status", HttpApi::status);
+        routes.getPublic("/openapi.json", request -> Response.of(200, "application/json", openApi()));
     }
 
     private static byte[] openApi() {
@@ -75,14 +68,14 @@ public final class HttpApi {
     }
 
     /** A route whose variable is the argument with this name. */
-    private Handler withPath(String name, BiFunction<Fields, Store, Operation> reader) {
+    private static Handler withPath(String name, BiFunction<Fields, Store, Operation> reader) {
         return request -> run(request, Fields.ofQuery(request).with(name, request.decodedVariable()), reader);
     }
 
-    private CompletableFuture<Response> run(
+    private static CompletableFuture<Response> run(
             Request request, Fields fields, BiFunction<Fields, Store, Operation> reader) {
         refuseConditions(request);
-        Operation operation = reader.apply(fields, store);
+        Operation operation = reader.apply(fields, request.store());
         fields.end();
         if (!operation.isRead() && idempotencyKeyOf(request) != null) {
             throw Failures.invalid("Idempotency-Key applies only to /v1/kv/, /v1/increment/ and /v1/batch");
@@ -90,7 +83,7 @@ public final class HttpApi {
         return operation.action().apply(request.memory()).thenApply(HttpApi::ok);
     }
 
-    private CompletableFuture<Response> transaction(Request request) {
+    private static CompletableFuture<Response> transaction(Request request) {
         if (idempotencyKeyOf(request) != null) {
             throw JsonTransaction.idempotencyRefusal();
         }
@@ -99,7 +92,7 @@ public final class HttpApi {
     }
 
     /** The TTL is a parameter or a field of the body. */
-    private CompletableFuture<Response> grant(Request request) {
+    private static CompletableFuture<Response> grant(Request request) {
         Fields fields = Fields.ofQuery(request);
         if (!request.body().isEmpty()) {
             fields.end();
@@ -108,9 +101,10 @@ public final class HttpApi {
         return run(request, fields, JsonLeases::grant);
     }
 
-    private CompletableFuture<Response> get(Request request) {
+    private static CompletableFuture<Response> get(Request request) {
         Fields query = Fields.ofQuery(request);
-        Supplier<CompletableFuture<KeyValue>> read = api.getOf(request.decodedVariable(), query);
+        Supplier<CompletableFuture<KeyValue>> read =
+                new JsonApi(request.store()).getOf(request.decodedVariable(), query);
         query.end();
         Preconditions conditions = Preconditions.of(request);
         return read.get().thenApply(entry -> {
@@ -128,27 +122,28 @@ public final class HttpApi {
         });
     }
 
-    private CompletableFuture<Response> put(Request request) {
+    private static CompletableFuture<Response> put(Request request) {
         Fields query = Fields.ofQuery(request);
         Write write = Write.put(request.decodedVariable(), bodyOf(request)).expiring(JsonLeases.expiryOf(query));
         query.end();
         return change(request, write);
     }
 
-    private CompletableFuture<Response> delete(Request request) {
+    private static CompletableFuture<Response> delete(Request request) {
         Fields.ofQuery(request).end();
         return change(request, Write.delete(request.decodedVariable()));
     }
 
-    private CompletableFuture<Response> change(Request request, Write write) {
+    private static CompletableFuture<Response> change(Request request, Write write) {
         Preconditions conditions = Preconditions.of(request);
         Expectation expectation = conditions.expectation();
         String once = idempotencyKeyOf(request);
         CompletableFuture<Store.Written> written;
         if (expectation != null || conditions.isEmpty()) {
-            written = store.write(write.expecting(expectation), once);
+            written = request.store().write(write.expecting(expectation), once);
         } else if (once == null) {
-            written = store.update(write, ReadOptions.defaults().withMetadataOnly(true), conditions::hold)
+            written = request.store()
+                    .update(write, ReadOptions.defaults().withMetadataOnly(true), conditions::hold)
                     .thenApply(updated -> updated.written().orElseThrow(() -> conditions.failure(updated.before())));
         } else {
             throw Failures.invalid(
@@ -173,7 +168,7 @@ public final class HttpApi {
     }
 
     /** The delta is a parameter, the body, or a field of the body. */
-    private CompletableFuture<Response> increment(Request request) {
+    private static CompletableFuture<Response> increment(Request request) {
         refuseConditions(request);
         Fields fields = Fields.ofQuery(request);
         String body = bodyOf(request).toUtf8().strip();
@@ -184,28 +179,30 @@ public final class HttpApi {
         Write write =
                 Write.increment(request.decodedVariable(), Objects.requireNonNullElse(fields.number("delta"), 1L));
         fields.end();
-        return store.write(write, idempotencyKeyOf(request)).thenApply(written -> responseOf(write, written));
+        return request.store().write(write, idempotencyKeyOf(request)).thenApply(written -> responseOf(write, written));
     }
 
-    private CompletableFuture<Response> batch(Request request) {
+    private static CompletableFuture<Response> batch(Request request) {
         refuseConditions(request);
         Fields.ofQuery(request).end();
         Fields fields = Fields.ofObject(Json.parse(bodyOf(request)));
         List<Write> writes = JsonApi.batchOf(fields);
         fields.end();
-        return store.batch(writes, idempotencyKeyOf(request)).thenApply(written -> ok(JsonApi.describe(written)));
+        return request.store()
+                .batch(writes, idempotencyKeyOf(request))
+                .thenApply(written -> ok(JsonApi.describe(written)));
     }
 
-    private CompletableFuture<Response> scan(Request request) {
+    private static CompletableFuture<Response> scan(Request request) {
         Fields query = Fields.ofQuery(request);
         ScanRequest scan = JsonApi.scanOf(query);
         query.end();
-        return api.scan(scan, request.memory()).thenApply(HttpApi::ok);
+        return new JsonApi(request.store()).scan(scan, request.memory()).thenApply(HttpApi::ok);
     }
 
-    private CompletableFuture<Response> status(Request request) {
+    private static CompletableFuture<Response> status(Request request) {
         Fields.ofQuery(request).end();
-        return api.status().thenApply(HttpApi::ok);
+        return new JsonApi(request.store()).status().thenApply(HttpApi::ok);
     }
 
     private static void refuseConditions(Request request) {

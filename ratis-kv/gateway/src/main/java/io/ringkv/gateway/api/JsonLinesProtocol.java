@@ -1,11 +1,13 @@
 package io.ringkv.gateway.api;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.kv.Write;
 import io.ringkv.gateway.net.Call;
@@ -24,16 +26,28 @@ import org.jspecify.annotations.Nullable;
 
 /** One JSON object per line in each direction. An invalid request gets an error, and the connection stays open. */
 public final class JsonLinesProtocol implements Protocol {
+    /** Only these are carried out. All but {@code auth} need a signed-in user while authentication is enabled. */
+    public static final List<String> OPERATIONS = List.of(
+            "get put delete increment batch txn deletePrefix scan history ttl grant renew revoke leases status ping auth"
+                    .split(" "));
+
     private static final int ID_CHARS_MAX = 255;
 
+    private final Login login;
     private final Store store;
     private final JsonApi api;
     private final LineReader lines = new LineReader("JSON lines", Json.REQUEST_BYTES_MAX);
 
     /** Starts a connection. */
-    public JsonLinesProtocol(Store store) {
-        this.store = store;
+    public JsonLinesProtocol(Login login) {
+        this.login = login;
+        this.store = new Store(login);
         this.api = new JsonApi(store);
+    }
+
+    @Override
+    public void open(Channel channel) {
+        login.attach(channel);
     }
 
     @Override
@@ -68,6 +82,12 @@ public final class JsonLinesProtocol implements Protocol {
 
     private Operation operationOf(Fields fields) {
         String name = Objects.requireNonNullElse(fields.text("op"), "");
+        if (!OPERATIONS.contains(name)) {
+            throw fields.invalid("op", "must be " + String.join(", ", OPERATIONS) + "; a watch needs HTTP");
+        } else if (name.equals("auth")) {
+            return signIn(fields);
+        }
+        login.require("JSON " + name);
         return switch (name) {
             case "get" -> {
                 Bytes key = JsonApi.keyOf(fields);
@@ -107,12 +127,25 @@ public final class JsonLinesProtocol implements Protocol {
             case "leases" -> JsonLeases.list(fields, store);
             case "status" -> new Operation(List.of(), true, memory -> api.status());
             case "ping" -> new Operation(List.of(), true, memory -> CompletableFuture.completedFuture(Json.document()));
-            default ->
-                throw fields.invalid(
-                        "op",
-                        "must be get, put, delete, increment, batch, txn, deletePrefix, scan, history, ttl, grant,"
-                                + " renew, revoke, leases, status or ping; a watch needs HTTP");
+            default -> throw new IllegalStateException("operation: " + name);
         };
+    }
+
+    /** It has no keys, so it runs after all earlier requests, and the next one is read only after it. */
+    private Operation signIn(Fields fields) {
+        String token = fields.text("token");
+        String user = fields.text("user");
+        String password = fields.text("password");
+        String header;
+        if (token != null && user == null && password == null) {
+            header = Login.token(token);
+        } else if (token == null && user != null && password != null) {
+            header = Login.password(user, password);
+        } else {
+            throw Failures.invalid("The operation auth needs either token, or user and password");
+        }
+        return new Operation(
+                List.of(), false, memory -> login.signIn(header, "JSON auth").thenApply(done -> Json.document()));
     }
 
     @Override

@@ -1,12 +1,12 @@
 package io.ringkv.gateway.api;
 
+import io.ringkv.client.Bytes;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.http.Handler;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
-import io.ringkv.gateway.kv.Store;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -19,12 +19,7 @@ final class WatchRoute implements Handler {
     private static final Map<String, String> HEADERS =
             Map.of("Content-Type", "text/event-stream", "X-Accel-Buffering", "no");
 
-    private final Store store;
     private int streams;
-
-    WatchRoute(Store store) {
-        this.store = store;
-    }
 
     @Override
     public CompletableFuture<Response> handle(Request request) {
@@ -36,22 +31,33 @@ final class WatchRoute implements Handler {
                     .advice("Use another process, or watch a prefix instead of many keys")
                     .build();
         }
+        Runnable signedIn = () -> request.login().require("HTTP event stream");
         streams++;
         return CompletableFuture.completedFuture(wanted)
-                .thenCompose(store::watch)
+                .thenCompose(request.store()::watch)
                 .whenComplete((watch, failure) -> streams -= failure == null ? 0 : 1)
                 .thenApply(watch -> new Response(
-                        200, HEADERS, new byte[0], new WatchStream(watch, wanted, position, () -> streams--)));
+                        200,
+                        HEADERS,
+                        new byte[0],
+                        new WatchStream(watch, wanted, position, signedIn, () -> streams--)));
     }
 
     private static WatchRequest watchOf(Request request, StreamPosition position) {
         Fields query = Fields.ofQuery(request);
-        WatchRequest watch = query.flag("prefix")
-                ? WatchRequest.prefix(request.decodedVariable())
-                : WatchRequest.key(request.decodedVariable());
+        Bytes key = request.decodedVariable();
+        boolean isPrefix = query.flag("prefix");
+        WatchRequest watch = isPrefix ? WatchRequest.prefix(key) : WatchRequest.key(key);
         watch = query.flag("list") ? watch.withListing() : watch;
         String cursor = Objects.requireNonNullElse(query.text("cursor"), "");
         query.end();
+        // The servers' refusal would come after the status 200.
+        byte[] bytes = key.toByteArray();
+        request.login()
+                .require(
+                        "watch",
+                        rights -> isPrefix ? rights.mayReadPrefix(bytes) : rights.mayRead(bytes, 0, bytes.length),
+                        "the right to read " + (isPrefix ? "all keys with the prefix " : "") + key);
         // A client that reconnects by itself repeats its first URL, so the header is the newer of the two.
         String header = request.header("Last-Event-ID");
         String id = header == null || header.isEmpty() ? cursor : header;

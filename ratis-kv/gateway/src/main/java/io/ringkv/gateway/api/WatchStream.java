@@ -5,6 +5,7 @@ import io.ringkv.client.Watch;
 import io.ringkv.client.WatchBatch;
 import io.ringkv.client.WatchEvent;
 import io.ringkv.client.WatchRequest;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.http.BodyStream;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.net.Failures;
@@ -37,6 +38,7 @@ final class WatchStream implements BodyStream {
     private final Watch watch;
     private final boolean lists;
     private final StreamPosition position;
+    private final Runnable signedIn;
     private final Runnable closed;
     private final Deque<KeyValue> listed = new ArrayDeque<>();
     private WatchEvent.@Nullable HistoryGone gone;
@@ -47,8 +49,12 @@ final class WatchStream implements BodyStream {
     private int idleBatches;
     private long heldBytes;
 
-    /** @param closed runs when the stream is closed */
-    WatchStream(Watch watch, WatchRequest request, StreamPosition position, Runnable closed) {
+    /**
+     * @param signedIn throws if the user's credentials no longer hold; the servers check only its rights
+     * @param closed runs when the stream is closed
+     */
+    WatchStream(Watch watch, WatchRequest request, StreamPosition position, Runnable signedIn, Runnable closed) {
+        this.signedIn = signedIn;
         this.watch = watch;
         this.lists = request.listing();
         this.position = position;
@@ -59,20 +65,30 @@ final class WatchStream implements BodyStream {
 
     @Override
     public CompletableFuture<byte[]> next(Reservation memory) {
+        try {
+            signedIn.run();
+        } catch (RingKvException e) {
+            return CompletableFuture.completedFuture(fail(e));
+        }
         if (hasUnsent()) {
             return CompletableFuture.completedFuture(encode(new ByteArrayOutputStream()));
         }
         memory.need(FETCH_BYTES);
         return watch.next().handle((batch, failure) -> {
-            ByteArrayOutputStream out = new ByteArrayOutputStream();
-            if (failure == null) {
-                take(batch, out);
-                return encode(out);
+            if (failure != null) {
+                return fail(failure);
             }
-            ended = true;
-            write(out, "failure", null, Json.error(Failures.of(failure)));
-            return out.toByteArray();
+            ByteArrayOutputStream out = new ByteArrayOutputStream();
+            take(batch, out);
+            return encode(out);
         });
+    }
+
+    private byte[] fail(Throwable failure) {
+        ended = true;
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        write(out, "failure", null, Json.error(Failures.of(failure)));
+        return out.toByteArray();
     }
 
     private boolean hasUnsent() {

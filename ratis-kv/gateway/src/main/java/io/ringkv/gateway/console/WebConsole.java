@@ -1,10 +1,12 @@
 package io.ringkv.gateway.console;
 
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ReadOptions;
-import io.ringkv.client.RingKvClient;
 import io.ringkv.client.replica.KeyReplica;
 import io.ringkv.client.replica.ReplicaReader;
+import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
@@ -18,13 +20,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the web console: its files, and the two JSON documents that it reads. The documents are not API; {@code api.js}
@@ -49,7 +51,8 @@ public final class WebConsole {
             "main.js",
             "members.js",
             "rates.js",
-            "ring.js");
+            "ring.js",
+            "signin.js");
 
     private static final Map<String, String> TYPES = Map.of(
             "html", "text/html; charset=utf-8",
@@ -60,13 +63,11 @@ public final class WebConsole {
     private static final Map<String, Response> LOADED = new ConcurrentHashMap<>();
     private static final ReadOptions READ = ReadOptions.defaults().withTimeout(Duration.ofSeconds(5));
 
-    private final Supplier<RingKvClient> client;
     private final ChannelCache channels;
     private final Supplier<String> label;
-    private @Nullable CompletableFuture<Response> latestStatus;
+    private final Map<String, CompletableFuture<Response>> statusByUser = new HashMap<>();
 
-    private WebConsole(Supplier<RingKvClient> client, ChannelCache channels, Supplier<String> label) {
-        this.client = client;
+    private WebConsole(ChannelCache channels, Supplier<String> label) {
         this.channels = channels;
         this.label = label;
     }
@@ -74,15 +75,14 @@ public final class WebConsole {
     /**
      * Adds the console's routes.
      *
-     * @param channels for reading replicas
+     * @param channels of this process as a member, for reading replicas on behalf of a user
      * @param label of this process
      */
-    public static void add(
-            Routes routes, Supplier<RingKvClient> client, ChannelCache channels, Supplier<String> label) {
-        WebConsole console = new WebConsole(client, channels, label);
-        routes.get("/", request -> file("index.html").with("Content-Security-Policy", POLICY));
-        FILES.forEach(name -> routes.get("/console/" + name, request -> file(name)));
-        routes.add("GET", "/console/cluster", request -> console.status());
+    public static void add(Routes routes, ChannelCache channels, Supplier<String> label) {
+        WebConsole console = new WebConsole(channels, label);
+        routes.getPublic("/", request -> file("index.html").with("Content-Security-Policy", POLICY));
+        FILES.forEach(name -> routes.getPublic("/console/" + name, request -> file(name)));
+        routes.add("GET", "/console/cluster", console::status);
         routes.add("GET", "/console/key", console::key);
     }
 
@@ -97,14 +97,18 @@ public final class WebConsole {
         });
     }
 
-    /** All open pages share one request to the manager at a time. */
-    private CompletableFuture<Response> status() {
-        if (latestStatus == null || latestStatus.isDone()) {
-            latestStatus = client.get()
-                    .status(READ)
-                    .thenApply(status -> Response.json(200, new ClusterDocument(status).tree(label.get())));
-        }
-        return latestStatus.copy();
+    /** All open pages of one user share one request to the manager at a time. */
+    private CompletableFuture<Response> status(Request request) {
+        statusByUser.values().removeIf(CompletableFuture::isDone);
+        return statusByUser
+                .computeIfAbsent(
+                        request.login().require("HTTP GET /console/cluster").user(),
+                        user -> request.login().client().status(READ).thenApply(status -> {
+                            Map<String, Object> tree = new HashMap<>(new ClusterDocument(status).tree(label.get()));
+                            tree.put("user", user);
+                            return Response.json(200, tree);
+                        }))
+                .copy();
     }
 
     private CompletableFuture<Response> key(Request request) {
@@ -113,19 +117,26 @@ public final class WebConsole {
             throw Failures.invalid("The parameter key is missing");
         }
         LimitChecks.checkKeyLength(key.size());
-        return client.get().shardMap().thenCompose(map -> lookUp(request, map, key));
+        return request.login().client().shardMap().thenCompose(map -> lookUp(request, map, key));
     }
 
     private CompletableFuture<Response> lookUp(Request request, ShardMap map, Bytes key) {
-        ReplicaReader reader = new ReplicaReader(channels, map, READ.timeout());
+        ClientInterceptor asUser = request.login().caller().forwarding();
+        ReplicaReader reader = new ReplicaReader(
+                address -> ClientInterceptors.intercept(channels.to(address), asUser), map, READ.timeout());
         ShardRecord shard = reader.shardOf(key);
         request.memory().need((shard.voters().size() + 1L) * Limits.MAX_VALUE_BYTES);
         CompletableFuture<List<KeyReplica>> replicas = reader.lookUp(key);
         // The replicas are worth seeing above all when the shard cannot answer.
-        return client.get()
+        return request.login()
+                .client()
                 .get(key, READ)
-                .handle((result, failure) ->
-                        failure == null ? KeyDocument.of(result) : KeyDocument.of(Failures.of(failure)))
+                .handle((result, failure) -> {
+                    if (failure != null && Failures.of(failure).family() == ErrorFamily.FORBIDDEN) {
+                        throw Failures.of(failure);
+                    }
+                    return failure == null ? KeyDocument.of(result) : KeyDocument.of(Failures.of(failure));
+                })
                 .thenCombine(replicas, (read, found) -> Response.json(200, read.tree(key, shard.id(), found)));
     }
 }

@@ -2,6 +2,7 @@ package io.ringkv.gateway.http;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
@@ -16,6 +17,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.json.Json;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Protocol;
@@ -42,6 +44,7 @@ public final class HttpProtocol implements Protocol {
 
     private final Routes routes;
     private final OriginCheck origins;
+    private final Login login;
     private final Decoder decoder = new Decoder();
     private @Nullable HttpRequest head;
     private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
@@ -57,9 +60,15 @@ public final class HttpProtocol implements Protocol {
     private boolean closed;
 
     /** Starts a connection. */
-    public HttpProtocol(Routes routes, OriginCheck origins) {
+    public HttpProtocol(Routes routes, OriginCheck origins, Login login) {
+        this.login = login;
         this.routes = routes;
         this.origins = origins;
+    }
+
+    @Override
+    public void open(Channel channel) {
+        login.attach(channel);
     }
 
     @Override
@@ -205,7 +214,14 @@ public final class HttpProtocol implements Protocol {
             String method = isHead ? "GET" : request.method().name();
             String[] target = AUTHORITY.matcher(request.uri()).replaceFirst("").split("\\?", 2);
             Request parsed = new Request(
-                    method, target[0], target.length > 1 ? target[1] : "", "", request.headers(), content, memory);
+                    method,
+                    target[0],
+                    target.length > 1 ? target[1] : "",
+                    "",
+                    request.headers(),
+                    content,
+                    memory,
+                    login);
             hasLastResponse = !HttpUtil.isKeepAlive(request);
             String connection =
                     hasLastResponse ? "close" : request.protocolVersion().isKeepAliveDefault() ? "" : "keep-alive";
@@ -215,9 +231,19 @@ public final class HttpProtocol implements Protocol {
                         return routes.handle(checked);
                     })
                     .exceptionally(failure -> Response.error(Failures.of(failure)))
+                    .thenApply(response ->
+                            response.status() == 401 ? response.with("WWW-Authenticate", challenge(parsed)) : response)
                     .thenApply(response -> response.stream() == null
                             ? response.encode(!isHead, connection)
                             : beginStream(response, isHead));
+        }
+
+        /** A browser is not offered Basic: it would ask for a password itself, and keep sending it after a sign-out. */
+        private static String challenge(Request refused) {
+            boolean isBrowser = refused.path().startsWith("/console/")
+                    || refused.header("Sec-Fetch-Site") != null
+                    || String.valueOf(refused.header("Accept")).startsWith("text/html,application/xhtml+xml");
+            return (isBrowser ? "" : "Basic realm=\"RingKV\", charset=\"UTF-8\", ") + "Bearer realm=\"RingKV\"";
         }
 
         private byte[] beginStream(Response response, boolean isHead) {

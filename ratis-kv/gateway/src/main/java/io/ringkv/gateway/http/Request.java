@@ -3,6 +3,8 @@ package io.ringkv.gateway.http;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.kv.Login;
+import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
 import java.io.ByteArrayOutputStream;
@@ -21,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers the headers
  * @param body empty if there is none
  * @param memory to be asked before the handler holds much memory besides its response
+ * @param login the user of the connection
  */
 public record Request(
         String method,
@@ -29,10 +32,16 @@ public record Request(
         String variable,
         HttpHeaders headers,
         Bytes body,
-        Reservation memory) {
+        Reservation memory,
+        Login login) {
 
     Request withVariable(String matched) {
-        return new Request(method, path, query, matched, headers, body, memory);
+        return new Request(method, path, query, matched, headers, body, memory, login);
+    }
+
+    /** The operations of the cluster, with the rights of the request's user. */
+    public Store store() {
+        return new Store(login);
     }
 
     /** The value of a header, or the values of a repeated one joined by commas; null if there is none. */

@@ -81,7 +81,7 @@ public record Response(
         return switch (code.family()) {
             case INVALID_ARGUMENT ->
                 code == ErrorCode.IDEMPOTENCY_KEY_REUSED ? 422 : code.name().endsWith("_TOO_LARGE") ? 413 : 400;
-            case FORBIDDEN -> 403;
+            case FORBIDDEN -> code == ErrorCode.UNAUTHENTICATED ? 401 : 403;
             case NOT_FOUND -> 404;
             case CONDITION_FAILED -> 409;
             case OVERLOADED -> 429;

@@ -28,18 +28,24 @@ public final class Routes {
     }
 
     /**
-     * Adds a route. The one for GET also answers HEAD.
+     * Adds a route that needs a signed-in user while authentication is enabled. The one for GET also answers HEAD.
      *
      * @param pattern a path, such as {@code /metrics}. It may end with a variable, as in {@code /v1/kv/{key}}, which
      *     matches the whole rest of the path
      */
     public void add(String method, String pattern, Handler handler) {
-        routes.add(new Route(method, pattern, handler));
+        String action = "HTTP " + method + " " + pattern;
+        routes.add(new Route(
+                method,
+                pattern,
+                request -> request.login()
+                        .signIn(request.header("Authorization"), action)
+                        .thenCompose(signedIn -> handler.handle(request))));
     }
 
-    /** Adds a route for GET whose response is known at once. */
-    public void get(String pattern, Function<Request, Response> responder) {
-        add("GET", pattern, request -> CompletableFuture.completedFuture(responder.apply(request)));
+    /** Adds a route for GET that anybody may use, and whose response is known at once. It ignores credentials. */
+    public void getPublic(String pattern, Function<Request, Response> responder) {
+        routes.add(new Route("GET", pattern, request -> CompletableFuture.completedFuture(responder.apply(request))));
     }
 
     /** Each route as its method, a space and its pattern. */

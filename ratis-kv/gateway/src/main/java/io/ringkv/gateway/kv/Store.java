@@ -1,5 +1,6 @@
 package io.ringkv.gateway.kv;
 
+import io.ringkv.auth.rules.IdempotencyClaim;
 import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClusterHistory;
@@ -31,9 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,9 +43,6 @@ import org.jspecify.annotations.Nullable;
 public final class Store {
     private static final int IDEMPOTENCY_KEY_CHARS_MAX = 255;
 
-    /** A revision that no key reaches. */
-    private static final long IMPOSSIBLE_REVISION = 1L << 62;
-
     /** Each round is won by some writer, so this many can contend for one key. */
     private static final int UPDATE_ROUNDS_MAX = 256;
 
@@ -55,8 +51,7 @@ public final class Store {
 
     private static final int KEY_SCAN_BYTES = 2 << 20;
 
-    private final Supplier<RingKvClient> client;
-    private final Executor loop;
+    private final Login login;
 
     /**
      * The result of a write.
@@ -74,46 +69,45 @@ public final class Store {
      */
     public record Updated(Optional<KeyValue> before, Optional<Written> written) {}
 
-    /** Creates the store. It asks for the client at each operation, so the client can be created late. */
-    public Store(Supplier<RingKvClient> client, Executor loop) {
-        this.loop = loop;
-        this.client = client;
+    /** Each operation runs as the user that the login has when it starts. */
+    public Store(Login login) {
+        this.login = login;
     }
 
     /** Reads a key. */
     public CompletableFuture<Optional<KeyValue>> get(Bytes key, ReadOptions options) {
-        return client.get().get(key, options).thenApply(GetResult::entry);
+        return login.client().get(key, options).thenApply(GetResult::entry);
     }
 
     /** Reads a key as it was at a revision of its shard. */
     public CompletableFuture<Optional<KeyValue>> getAt(Bytes key, long revision) {
-        return client.get().history().get(key, revision);
+        return login.client().history().get(key, revision);
     }
 
     /** Reads the keys that exist, without their values. */
     public CompletableFuture<Map<Bytes, KeyValue>> metadata(List<Bytes> keys) {
-        return client.get().begin(ReadOptions.defaults().timeout()).getMetadata(keys);
+        return login.client().begin(ReadOptions.defaults().timeout()).getMetadata(keys);
     }
 
     /** Returns when a key expires; empty if it does not exist. */
     public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key) {
-        return client.get().expiry(key, ReadOptions.defaults());
+        return login.client().expiry(key, ReadOptions.defaults());
     }
 
     /** Reads one page of a key's changes, newest first. See {@link ClusterHistory#page}. */
     public CompletableFuture<KeyHistory> history(Bytes key, int limit, long before, Reservation memory) {
         memory.need(SCAN_BYTES);
-        return client.get().history().page(key, limit, before);
+        return login.client().history().page(key, limit, before);
     }
 
     /** Starts a watch, which the caller must close. */
     public CompletableFuture<Watch> watch(WatchRequest request) {
-        return client.get().watch(request);
+        return login.client().watch(request);
     }
 
     /** Returns the interface for leases. */
     public Leases leases() {
-        return client.get().leases();
+        return login.client().leases();
     }
 
     /**
@@ -124,15 +118,20 @@ public final class Store {
      */
     public <T> CompletableFuture<List<T>> transact(
             List<Step<T>> steps, @Nullable FencingToken guard, Reservation memory) {
-        return client.get()
+        return login.client()
                 .transact(transaction ->
                         TransactionView.run(guard == null ? transaction : transaction.guard(guard), steps, memory));
     }
 
-    /** Deletes the keys with a prefix one by one, and returns their number. */
+    /** Deletes the keys with a prefix one by one, and returns their number. Needs the rights for all of them. */
     public CompletableFuture<Long> deletePrefix(Bytes prefix, Reservation memory) {
+        byte[] bytes = prefix.toByteArray();
+        login.require(
+                "deletePrefix",
+                rights -> rights.mayReadPrefix(bytes) && rights.mayWritePrefix(bytes),
+                "the rights to read and write all keys with the prefix " + prefix);
         memory.need(KEY_SCAN_BYTES);
-        return client.get().deletePrefix(prefix).exceptionally(failure -> {
+        return login.client().deletePrefix(prefix).exceptionally(failure -> {
             throw partlyDeleted(failure);
         });
     }
@@ -159,7 +158,7 @@ public final class Store {
     private CompletableFuture<Written> write(Write write, WriteOptions given) {
         WriteOptions options =
                 new WriteOptions(given.timeout(), given.idempotencyKey(), Optional.ofNullable(write.expiry()));
-        RingKvClient kv = client.get();
+        RingKvClient kv = login.client();
         Expectation expectation = write.expectation();
         if (expectation != null) {
             return (write.kind() == Write.Kind.DELETE
@@ -191,7 +190,7 @@ public final class Store {
         return (idempotencyKey == null
                         ? CompletableFuture.completedFuture(WriteOptions.defaults())
                         : claim(idempotencyKey, batch))
-                .thenCompose(options -> client.get().batch(batch, options))
+                .thenCompose(options -> login.client().batch(batch, options))
                 .thenApply(result -> {
                     if (result.refusal().isPresent()) {
                         throw RingKvException.builder(result.refusal().get())
@@ -219,10 +218,11 @@ public final class Store {
                     + " characters; it must have 1 to " + IDEMPOTENCY_KEY_CHARS_MAX);
         }
         Bytes claim = Bytes.utf8("claim:" + idempotencyKey);
+        Bytes key = Bytes.utf8(IdempotencyClaim.KEY_PREFIX + idempotencyKey);
         Expectation never = Expectation.revision(
-                IMPOSSIBLE_REVISION | (hash(request.toOperation().toByteArray()) >>> 2));
-        return client.get()
-                .compareAndDelete(claim, never, WriteOptions.defaults().withIdempotencyKey(claim))
+                IdempotencyClaim.REVISION_MIN | (hash(request.toOperation().toByteArray()) >>> 2));
+        return login.client()
+                .compareAndDelete(key, never, WriteOptions.defaults().withIdempotencyKey(claim))
                 .thenApply(
                         refused -> WriteOptions.defaults().withIdempotencyKey(Bytes.utf8("write:" + idempotencyKey)));
     }
@@ -267,14 +267,14 @@ public final class Store {
     /** Reads one page of keys in order. It has at most {@link ScanRequest#pageEntries} entries and about 1 MiB. */
     public CompletableFuture<ScanPage> scan(ScanRequest request, Reservation memory) {
         memory.need(request.keysOnly() ? KEY_SCAN_BYTES : SCAN_BYTES);
-        ScanCursor cursor = client.get().scan(request);
+        ScanCursor cursor = login.client().scan(request);
         return cursor.nextPage().whenComplete((page, failure) -> cursor.close());
     }
 
     /** Passes the keys of a scan to the visitor, in order, until it returns false. */
     public CompletableFuture<Void> visitKeys(ScanRequest request, Reservation memory, Predicate<Bytes> visitor) {
         memory.need(KEY_SCAN_BYTES);
-        ScanCursor cursor = client.get().scan(request.withKeysOnly(true));
+        ScanCursor cursor = login.client().scan(request.withKeysOnly(true));
         CompletableFuture<Void> done = new CompletableFuture<>();
         visitPages(cursor, visitor, done);
         return done.whenComplete((nothing, failure) -> cursor.close());
@@ -291,7 +291,7 @@ public final class Store {
                                 done.complete(null);
                             }
                         },
-                        loop)
+                        login.loop())
                 .exceptionally(failure -> {
                     done.completeExceptionally(failure);
                     return null;
@@ -300,6 +300,6 @@ public final class Store {
 
     /** Returns the status of the cluster. */
     public CompletableFuture<ClusterStatus> status() {
-        return client.get().status();
+        return login.client().status();
     }
 }

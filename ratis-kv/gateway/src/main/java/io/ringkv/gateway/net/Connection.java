@@ -68,6 +68,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
     public Connection(Channel channel, Protocol protocol, MemoryLimit memory, int depth) {
         this.channel = channel;
         this.protocol = protocol;
+        protocol.open(channel);
         this.memory = memory;
         this.account = memory.new Account(this::schedule);
         this.pipeline = new Pipeline(depth, protocol, account, channel.eventLoop(), this::schedule);

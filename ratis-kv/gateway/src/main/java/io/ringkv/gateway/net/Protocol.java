@@ -1,6 +1,7 @@
 package io.ringkv.gateway.net;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.ringkv.common.error.RingKvException;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +17,9 @@ public interface Protocol {
      */
     @Nullable
     Call next(ByteBuf input, boolean ended);
+
+    /** Called before any input. */
+    default void open(Channel channel) {}
 
     /** Encodes an error as a reply. */
     byte[] refusal(RingKvException reason);

@@ -5,6 +5,7 @@ import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanPage;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Reservation;
@@ -33,11 +34,26 @@ final class KeyScan {
     private static final int COUNT_DEFAULT = 256;
     private static final Pattern CURSOR = Pattern.compile("[0-9]{1,20}");
 
+    private final Login login;
     private final Store store;
-    private final Map<Long, Bytes> keysByCursor = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<Cursor, Bytes> keysByCursor;
 
-    KeyScan(Store store) {
-        this.store = store;
+    /** A cursor stands for a key, which another user may not be allowed to know. */
+    private record Cursor(String user, long number) {}
+
+    /** The recent cursors of all connections of a port. */
+    static final class Cursors {
+        private final Map<Cursor, Bytes> keys = new LinkedHashMap<>(16, 0.75f, true);
+    }
+
+    KeyScan(Login login, Cursors cursors) {
+        this.login = login;
+        this.store = new Store(login);
+        this.keysByCursor = cursors.keys;
+    }
+
+    private Cursor own(long number) {
+        return new Cursor(login.caller().claim().user(), number);
     }
 
     Call count(Command command) {
@@ -81,7 +97,7 @@ final class KeyScan {
     }
 
     private CompletableFuture<Bytes> startOf(long cursor, ScanRequest all, Reservation memory) {
-        Bytes cached = cursor == 0 ? Bytes.empty() : keysByCursor.get(cursor);
+        Bytes cached = cursor == 0 ? Bytes.empty() : keysByCursor.get(own(cursor));
         if (cached != null) {
             return CompletableFuture.completedFuture(cached);
         }
@@ -106,7 +122,7 @@ final class KeyScan {
         if (page.more()) {
             Bytes next = keys.remove(keys.size() - 1);
             cursor = cursorOf(next);
-            keysByCursor.put(cursor, next);
+            keysByCursor.put(own(cursor), next);
             if (keysByCursor.size() > CACHED_CURSORS) {
                 keysByCursor.remove(keysByCursor.keySet().iterator().next());
             }

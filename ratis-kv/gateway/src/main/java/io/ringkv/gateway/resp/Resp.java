@@ -55,12 +55,16 @@ enum Resp {
 
     /** Clients match the text of Redis' own errors, so that comes first where there is one. */
     static byte[] error(RingKvException failure) {
-        String redis = switch (failure.code()) {
-            case NOT_A_COUNTER -> "value is not an integer or out of range. ";
-            case COUNTER_OVERFLOW -> "increment or decrement would overflow. ";
-            default -> "";
-        };
-        return error("ERR " + redis + failure.getMessage());
+        String text = failure.getMessage();
+        return error(
+                switch (failure.code()) {
+                    case UNAUTHENTICATED -> "NOAUTH Authentication required.";
+                    case PERMISSION_DENIED ->
+                        "NOPERM this user has no permissions to access one of the keys used as arguments. " + text;
+                    case NOT_A_COUNTER -> "ERR value is not an integer or out of range. " + text;
+                    case COUNTER_OVERFLOW -> "ERR increment or decrement would overflow. " + text;
+                    default -> "ERR " + text;
+                });
     }
 
     static byte[] line(String text) {

@@ -1,14 +1,18 @@
 package io.ringkv.gateway.resp;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Protocol;
+import io.ringkv.rpc.support.Secrets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,14 +26,26 @@ import org.jspecify.annotations.Nullable;
 
 /** The Redis protocol on one connection: the commands that concern the connection, and the choice of all others. */
 public final class RespProtocol implements Protocol {
+    /** Only these are carried out. All but AUTH, HELLO and QUIT need a signed-in user while authentication is enabled. */
+    public static final Set<String> COMMANDS = Set.of(("AUTH HELLO QUIT PING ECHO CLIENT SELECT COMMAND CONFIG INFO"
+                    + " MULTI EXEC DISCARD WATCH UNWATCH GET MGET EXISTS SET SETEX PSETEX SETNX MSET MSETNX DEL"
+                    + " INCR DECR INCRBY DECRBY EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST TTL PTTL SCAN DBSIZE")
+            .split(" "));
+
+    private static final Set<String> BEFORE_SIGN_IN = Set.of("AUTH", "HELLO", "QUIT");
+
+    /** Redis' name for the user of a client that has only a secret. */
+    private static final String DEFAULT_USER = "default";
+
     /** Clients choose commands by the version. This one has HELLO and SET with GET. */
     private static final String REDIS_VERSION = "7.0.0";
 
     private static final int NAME_BYTES_MAX = 255;
-    private static final Set<String> NOT_QUEUED = Set.of("SCAN", "DBSIZE", "HELLO", "CLIENT");
+    private static final Set<String> NOT_QUEUED = Set.of("SCAN", "DBSIZE", "AUTH", "HELLO", "CLIENT");
     private static final Map<String, String> CONFIGURATION = Map.of("SAVE", "", "APPENDONLY", "yes", "DATABASES", "1");
 
     private final RespReader reader = new RespReader();
+    private final Login login;
     private final StringCommands strings;
     private final KeyScan scans;
     private final MultiExec transaction;
@@ -38,10 +54,12 @@ public final class RespProtocol implements Protocol {
     private Resp resp = Resp.V2;
     private Optional<Bytes> name = Optional.empty();
 
-    private RespProtocol(Store store, KeyScan scans, InstantSource clock, long id) {
+    private RespProtocol(Login login, KeyScan.Cursors cursors, InstantSource clock, long id) {
+        Store store = new Store(login);
+        this.login = login;
         this.strings = new StringCommands(store);
         this.transaction = new MultiExec(store);
-        this.scans = scans;
+        this.scans = new KeyScan(login, cursors);
         this.clock = clock;
         this.id = id;
     }
@@ -51,10 +69,15 @@ public final class RespProtocol implements Protocol {
      *
      * @param clock turns the absolute times of commands into TTLs
      */
-    public static Supplier<Protocol> factory(Store store, InstantSource clock) {
-        KeyScan scans = new KeyScan(store);
+    public static Supplier<Protocol> factory(Supplier<Login> logins, InstantSource clock) {
+        KeyScan.Cursors cursors = new KeyScan.Cursors();
         AtomicLong ids = new AtomicLong();
-        return () -> new RespProtocol(store, scans, clock, ids.incrementAndGet());
+        return () -> new RespProtocol(logins.get(), cursors, clock, ids.incrementAndGet());
+    }
+
+    @Override
+    public void open(Channel channel) {
+        login.attach(channel);
     }
 
     @Override
@@ -84,7 +107,26 @@ public final class RespProtocol implements Protocol {
         return transaction.heldBytes();
     }
 
+    /** Runs when a command is read, which is after any earlier AUTH has ended. */
+    private void admit(Command command, Bytes typed) {
+        if (!COMMANDS.contains(command.name())) {
+            throw unknown(typed);
+        }
+        try {
+            if (!BEFORE_SIGN_IN.contains(command.name())) {
+                login.require("RESP " + command.name());
+            }
+        } catch (RingKvException e) {
+            if (command.name().equals("EXEC") || command.name().equals("DISCARD")) {
+                // Otherwise the client could never send AUTH again.
+                transaction.reset();
+            }
+            throw e;
+        }
+    }
+
     private Call callOf(Command command, Bytes typed) {
+        admit(command, typed);
         return switch (command.name()) {
             case "QUIT" -> Call.last(Resp.OK);
             case "WATCH" -> transaction.watch(command);
@@ -112,6 +154,8 @@ public final class RespProtocol implements Protocol {
             case "DEL" -> strings.delete(command);
             case "INCR", "DECR", "INCRBY", "DECRBY" -> strings.increment(command, CommandSteps.deltaOf(command));
             case "TTL", "PTTL" -> strings.ttl(command);
+            case "AUTH" -> auth(command.expect(1, 2));
+            case "HELLO" -> hello(command);
             case "SCAN" -> scans.scan(command);
             case "DBSIZE" -> scans.count(command);
             default -> {
@@ -146,7 +190,6 @@ public final class RespProtocol implements Protocol {
             case "PING" ->
                 command.expect(0, 1).arguments().isEmpty() ? Resp.line("+PONG") : Resp.bulk(command.argument(0));
             case "ECHO" -> Resp.bulk(command.expect(1, 1).argument(0));
-            case "HELLO" -> hello(command);
             case "CLIENT" -> client(command.expect(1, 3));
             case "SELECT" ->
                 command.expect(1, 1).integer(0) == 0 ? Resp.OK : Resp.error("ERR DB index is out of range");
@@ -159,26 +202,81 @@ public final class RespProtocol implements Protocol {
                 command.expect(0, 0);
                 yield transaction.isOpen() ? Resp.OK : transaction.reset();
             }
-            default ->
-                throw new Command.Refusal(
-                        "ERR unknown command " + Failures.quoted(typed.toUtf8())
-                                + ", RingKV supports strings, counters, expiry and transactions; see docs/redis.md",
-                        true);
+            default -> throw unknown(typed);
         };
     }
 
-    private byte[] hello(Command command) {
+    private static Command.Refusal unknown(Bytes typed) {
+        return new Command.Refusal(
+                "ERR unknown command " + Failures.quoted(typed.toUtf8())
+                        + ", RingKV supports strings, counters, expiry and transactions; see docs/redis.md",
+                true);
+    }
+
+    private Call auth(Command command) {
+        int last = command.arguments().size() - 1;
+        String user = last == 0 ? DEFAULT_USER : command.argument(0).toUtf8();
+        return signIn(authorization(user, command.argument(last)), "RESP AUTH", () -> Resp.OK);
+    }
+
+    /** A token stands in place of a password, with the name of its user or the default one. */
+    private static String authorization(String user, Bytes secret) {
+        String text = secret.toUtf8();
+        return text.startsWith(Secrets.TOKEN_PREFIX + (user.equals(DEFAULT_USER) ? "" : user + "."))
+                ? Login.token(text)
+                : Login.password(user, text);
+    }
+
+    /** The call has no keys, so it runs after all earlier commands, and the next one is read only after it. */
+    private Call signIn(String authorization, String action, Supplier<byte[]> success) {
+        return memory -> login.signIn(authorization, action).handle((done, failure) -> {
+            if (failure != null && Failures.of(failure).code() != ErrorCode.UNAUTHENTICATED) {
+                throw Failures.of(failure);
+            }
+            return failure == null
+                    ? success.get()
+                    : Resp.error("WRONGPASS invalid username-password pair or user is disabled.");
+        });
+    }
+
+    private Call hello(Command command) {
         int count = command.arguments().size();
         long version = count > 0 ? command.integer(0) : resp == Resp.V2 ? 2 : 3;
         if (version != 2 && version != 3) {
             throw new Command.Refusal("NOPROTO unsupported protocol version");
         }
-        for (int at = 1; at < count; at += 2) {
-            if (!command.option(at).equals("SETNAME")) {
-                throw command.unsupported(at);
+        String authorization = null;
+        Optional<Bytes> newName = name;
+        int at = 1;
+        while (at < count) {
+            switch (command.option(at++)) {
+                case "SETNAME" -> newName = nameOf(command.argument(at++));
+                case "AUTH" -> {
+                    authorization = authorization(command.argument(at).toUtf8(), command.argument(at + 1));
+                    at += 2;
+                }
+                default -> throw command.unsupported(at - 1);
             }
-            setName(command.argument(at + 1));
         }
+        Optional<Bytes> chosen = newName;
+        if (authorization != null) {
+            return signIn(authorization, "RESP HELLO", () -> greet(version, chosen));
+        }
+        try {
+            login.require("RESP HELLO");
+        } catch (RingKvException e) {
+            if (e.code() != ErrorCode.UNAUTHENTICATED) {
+                throw e;
+            }
+            return Call.of(Resp.error("NOAUTH HELLO must be called with the client already authenticated, otherwise"
+                    + " the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP"
+                    + " protocol version at the same time"));
+        }
+        return Call.of(greet(version, chosen));
+    }
+
+    private byte[] greet(long version, Optional<Bytes> newName) {
+        name = newName;
         resp = version == 2 ? Resp.V2 : Resp.V3;
         List<byte[]> items = new ArrayList<>();
         Stream.of("server", "ringkv", "version", REDIS_VERSION, "mode", "standalone", "role", "master")
@@ -191,7 +289,7 @@ public final class RespProtocol implements Protocol {
     private byte[] client(Command command) {
         return switch (command.option(0)) {
             case "SETNAME" -> {
-                setName(command.argument(1));
+                name = nameOf(command.argument(1));
                 yield Resp.OK;
             }
             case "GETNAME" -> resp.value(name);
@@ -201,11 +299,11 @@ public final class RespProtocol implements Protocol {
         };
     }
 
-    private void setName(Bytes newName) {
+    private static Optional<Bytes> nameOf(Bytes newName) {
         if (newName.size() > NAME_BYTES_MAX) {
             throw new Command.Refusal("ERR the name is longer than " + NAME_BYTES_MAX + " bytes");
         }
-        name = Optional.of(newName);
+        return Optional.of(newName);
     }
 
     /** redis-cli asks for its hints, and does without. */

@@ -60,6 +60,7 @@
 /**
  * @typedef {object} Cluster
  * @property {string} servedBy
+ * @property {string} user empty while authentication is disabled
  * @property {string} id
  * @property {number} ringEpoch
  * @property {number} replicationFactor
@@ -102,12 +103,25 @@ const labelOrder = new Intl.Collator("en", { numeric: true });
 /** The server answered with an error. Any other exception means that it did not answer. */
 export class Refusal extends Error {}
 
+/** The server needs credentials, or does not accept those that it got. */
+export class SignedOut extends Refusal {}
+
+/** Only this variable holds the user's secret, so it ends with the page. */
+let authorization = "";
+
+/** @param {string} header empty for none */
+export function authorize(header) {
+    authorization = header;
+}
+
 /** @param {string} path */
 async function get(path) {
-    const response = await fetch(path, { cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
+    const headers = new Headers(authorization ? [["Authorization", authorization]] : []);
+    const response = await fetch(path, { headers, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
     if (!response.ok) {
         const body = await response.json().catch(() => ({}));
-        throw new Refusal(body.error?.message ?? `HTTP status ${response.status}`);
+        const message = body.error?.message ?? `HTTP status ${response.status}`;
+        throw response.status === 401 ? new SignedOut(message) : new Refusal(message);
     }
     return response.json();
 }

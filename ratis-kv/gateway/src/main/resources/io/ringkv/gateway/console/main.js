@@ -1,6 +1,6 @@
 // Polls the cluster's status, and connects the parts of the page.
 
-import { fetchCluster, fetchKey, Refusal } from "./api.js";
+import { fetchCluster, fetchKey, Refusal, SignedOut } from "./api.js";
 import { renderCharts } from "./charts.js";
 import { byId, html, render } from "./dom.js";
 import { age, plural } from "./format.js";
@@ -8,6 +8,7 @@ import { renderKey } from "./lookup.js";
 import { renderMembers } from "./members.js";
 import { RateTracker, total } from "./rates.js";
 import { placeOf, renderRing } from "./ring.js";
+import { isSignedOut, showSignIn, signIn } from "./signin.js";
 
 /** @import { Cluster } from "./api.js" */
 /** @import { Focus } from "./ring.js" */
@@ -28,7 +29,8 @@ let lookups = 0;
 
 async function poll() {
     try {
-        if (document.hidden) {
+        // Each request without credentials would be a line in the audit log.
+        if (document.hidden || isSignedOut()) {
             renderCharts(undefined, []);
         } else {
             await fetchCluster().then(showCluster, showFailure);
@@ -49,6 +51,7 @@ function showCluster(latest) {
     document.body.classList.remove("stale");
     render("connection");
     render("origin", `cluster ${latest.id.slice(0, 8)}, seen from ${latest.servedBy}`);
+    render("user", latest.user && `Signed in as ${latest.user}`);
     render("problems", ...problems.map(problem => html("li", {}, problem)));
     const rates = tracker.update(latest);
     renderCharts(total([...rates.values()]), latest.bucketSeconds);
@@ -58,6 +61,12 @@ function showCluster(latest) {
 
 /** @param {unknown} error */
 function showFailure(error) {
+    if (error instanceof SignedOut) {
+        lookups++;
+        showHealth("warn", "Signed out");
+        showSignIn(cluster?.user ? `The credentials of ${cluster.user} are no longer accepted.` : "");
+        return;
+    }
     const name = cluster ? `${cluster.servedBy} (${location.host})` : location.host;
     const others = (cluster?.servers ?? [])
         .filter(server => server.inService && server.httpAddress && server.label !== cluster?.servedBy)
@@ -114,6 +123,12 @@ byId("lookup").addEventListener("submit", event => {
     event.preventDefault();
     lookUp(/** @type {HTMLInputElement} */ (byId("key")).value);
 });
+byId("sign-in").addEventListener("submit", event => {
+    event.preventDefault();
+    signIn().then(latest => latest && showCluster(latest));
+});
+// A new page keeps nothing of the user: no secret, no value and no request in flight.
+byId("sign-out").addEventListener("click", () => location.reload());
 byId("ring").addEventListener("pointermove", event => refocus({ pointer: placeOf(event, byId("ring").getBoundingClientRect()) }));
 byId("ring").addEventListener("pointerleave", () => refocus({ pointer: undefined }));
 byId("servers").addEventListener("pointerover", event =>

@@ -2,10 +2,8 @@ package io.ringkv.gateway.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
-import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
 import org.junit.jupiter.api.Test;
@@ -18,11 +16,7 @@ class JsonLinesProtocolTest {
     private final TestConnection connection = new TestConnection(protocol());
 
     private static Protocol protocol() {
-        return new JsonLinesProtocol(new Store(
-                () -> {
-                    throw new RingKvException(ErrorCode.STARTING, "The request is valid");
-                },
-                Runnable::run));
+        return new JsonLinesProtocol(TestLogins.failing("The request is valid"));
     }
 
     @Test

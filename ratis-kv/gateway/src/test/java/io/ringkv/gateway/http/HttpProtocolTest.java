@@ -4,11 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.WatchCursor;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.gateway.api.HttpApi;
-import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
 import java.util.List;
@@ -24,14 +22,8 @@ class HttpProtocolTest {
     private final TestConnection connection = new TestConnection(protocol());
 
     HttpProtocolTest() {
-        HttpApi.addTo(
-                routes,
-                new Store(
-                        () -> {
-                            throw new RingKvException(ErrorCode.STARTING, "The request is valid");
-                        },
-                        Runnable::run));
-        routes.get("/", request -> Response.text(200, "page"));
+        HttpApi.addTo(routes);
+        routes.getPublic("/", request -> Response.text(200, "page"));
         routes.add(
                 "PUT",
                 "/echo/{text}",
@@ -42,7 +34,10 @@ class HttpProtocolTest {
     }
 
     private Protocol protocol() {
-        return new HttpProtocol(routes, new OriginCheck(List.of("kv.example.com", "*.svc.local")));
+        return new HttpProtocol(
+                routes,
+                new OriginCheck(List.of("kv.example.com", "*.svc.local")),
+                TestLogins.failing("The request is valid"));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.ringkv.gateway.http;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Reservation;
 import io.ringkv.gateway.net.TestConnection;
 import java.nio.charset.StandardCharsets;
@@ -12,7 +13,8 @@ import org.junit.jupiter.api.Test;
 
 class StreamedResponseTest {
     private final Routes routes = new Routes();
-    private final TestConnection connection = new TestConnection(new HttpProtocol(routes, new OriginCheck(List.of())));
+    private final TestConnection connection = new TestConnection(
+            new HttpProtocol(routes, new OriginCheck(List.of()), TestLogins.failing("No operation is expected")));
     private final Body body = new Body();
     private final Response response = new Response(200, Map.of(), new byte[0], body);
 
@@ -46,7 +48,7 @@ class StreamedResponseTest {
     }
 
     StreamedResponseTest() {
-        routes.get("/", request -> response);
+        routes.getPublic("/", request -> response);
     }
 
     private String produce(String piece) {

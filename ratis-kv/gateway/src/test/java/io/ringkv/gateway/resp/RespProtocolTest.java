@@ -3,9 +3,7 @@ package io.ringkv.gateway.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
-import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
 import java.time.Instant;
@@ -18,13 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RespProtocolTest {
-    private static final Supplier<Protocol> PROTOCOLS = RespProtocol.factory(
-            new Store(
-                    () -> {
-                        throw new RingKvException(ErrorCode.STARTING, "The command is valid");
-                    },
-                    Runnable::run),
-            InstantSource.fixed(Instant.EPOCH));
+    private static final Supplier<Protocol> PROTOCOLS =
+            RespProtocol.factory(() -> TestLogins.failing("The command is valid"), InstantSource.fixed(Instant.EPOCH));
 
     private final TestConnection connection = new TestConnection(PROTOCOLS.get());
 

@@ -11,7 +11,7 @@ import io.ringkv.client.PutResult;
 import io.ringkv.client.ReadFreshness;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.TestConnection;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
@@ -30,7 +30,7 @@ class SharedOperationsTest {
 
     private final Deque<Runnable> answers = new ArrayDeque<>();
     private final TestConnection connection = new TestConnection(
-            RespProtocol.factory(new Store(this::client, Runnable::run), InstantSource.fixed(Instant.EPOCH))
+            RespProtocol.factory(() -> TestLogins.of(this::client), InstantSource.fixed(Instant.EPOCH))
                     .get());
     private long stored;
     private int operations;

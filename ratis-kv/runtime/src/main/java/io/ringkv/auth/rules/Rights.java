@@ -63,6 +63,10 @@ public final class Rights {
         return mayReadRange(prefix, KeyRanges.after(prefix));
     }
 
+    public boolean mayWritePrefix(byte[] prefix) {
+        return isAdmin || writes.covers(prefix, KeyRanges.after(prefix));
+    }
+
     /** Fails with PERMISSION_DENIED unless the requirement is met. */
     public void require(Requirement requirement, String action) {
         if (!meets(requirement)) {

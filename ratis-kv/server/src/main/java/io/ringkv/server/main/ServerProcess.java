@@ -416,8 +416,8 @@ public final class ServerProcess implements AutoCloseable {
         ServerHealth.addChecks(health, id(), maps, host, disk);
         Gateway opened = closing.add(new Gateway(config.gateway(), owner, access));
         closing.add(metrics).addSource(this::sample);
-        MetricsRoute.add(opened.routes(), metrics, access);
-        WebConsole.add(opened.routes(), opened::anonymousClient, opened.anonymousChannels(), this::label);
+        MetricsRoute.add(opened.routes(), metrics);
+        WebConsole.add(opened.routes(), opened.memberChannels(), this::label);
         opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
         closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
         return opened;

@@ -49,6 +49,7 @@ final class BrowserIT {
             showsTraffic(browser, cluster);
             showsMarkupAsText(browser, cluster);
             hasTwoThemes(browser);
+            signsInAndOut(browser, cluster, screenshots);
 
             stalled = true;
             cluster.kill("s4");
@@ -70,6 +71,40 @@ final class BrowserIT {
                     .allMatch(error ->
                             error.matches(Pattern.quote(origin) + "console/(cluster|key\\S*) - Failed to load.*"));
         }
+    }
+
+    private static void signsInAndOut(Browser browser, EmbeddedCluster cluster, Path screenshots) throws IOException {
+        String token = cluster.addUser("bob", "app/").authorization().substring("Bearer ".length());
+        put(cluster, "app/k", Bytes.utf8("of bob"));
+        cluster.enableAuthentication();
+        browser.awaitText("#health", "Signed out");
+        signIn(browser, "bob", "not his p\u00e4ssword");
+        browser.awaitText("#refusal", "is wrong");
+        browser.screenshot(screenshots.resolve("sign-in.png"));
+
+        signIn(browser, "", token);
+        browser.awaitText("#user", "Signed in as bob");
+        assertThat(lookUp(browser, "app/k")).contains("of bob");
+        browser.type("#key", "load");
+        browser.click("#lookup button");
+        browser.awaitText("#found", "needs the right to read");
+        browser.screenshot(screenshots.resolve("denied.png"));
+        assertThat(browser.run(
+                                "return location.search + document.cookie + (localStorage.length + sessionStorage.length)")
+                        .getAsString())
+                .isEqualTo("0");
+
+        browser.click("#sign-out");
+        browser.awaitText("#health", "Signed out");
+        assertThat(browser.text("#servers, #found")).isBlank();
+        signIn(browser, "bob", token);
+        browser.awaitText("#user", "Signed in as bob");
+    }
+
+    private static void signIn(Browser browser, String user, String secret) {
+        browser.type("#name", user);
+        browser.type("#secret", secret);
+        browser.click("#sign-in button");
     }
 
     private static void showsTraffic(Browser browser, EmbeddedCluster cluster) {

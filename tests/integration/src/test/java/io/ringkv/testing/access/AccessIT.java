@@ -89,7 +89,12 @@ final class AccessIT {
     void usersSignInOwnWhatTheyCreateAndLoseRevokedRights() throws Exception {
         Path file = Files.writeString(directory.resolve("password"), PASSWORD + "\n");
         Gateway gateway = cluster.server("s1").gateway();
-        gateway.anonymousClient().put(KEY, KEY, WRITE).join();
+        cluster.server("s1")
+                .access()
+                .anonymous(null)
+                .view(gateway.client())
+                .put(KEY, KEY, WRITE)
+                .join();
         Credentials bob = cluster.addUser("bob", "app/");
         run(Map.of(), "user add ann --role bob --new-password-file " + file);
         Map<String, String> admin = Calls.as(cluster.enableAuthentication());
@@ -127,7 +132,12 @@ final class AccessIT {
 
         run(Map.of(), "user passwd admin --new-password-file " + file + " --member-data " + directory.resolve("s2"));
         run(Map.of(), "auth disable --user admin --password-file " + file);
-        assertThat(Calls.outcome(gateway.anonymousClient().get(KEY, READ))).isEqualTo(ErrorCode.OK);
+        assertThat(Calls.outcome(cluster.server("s1")
+                        .access()
+                        .anonymous(null)
+                        .view(gateway.client())
+                        .get(KEY, READ)))
+                .isEqualTo(ErrorCode.OK);
     }
 
     /** Servers and followers pass a command on under the name and address of its caller. */

@@ -29,7 +29,7 @@ final class AccessOverTlsIT {
                 Calls calls = new Calls(cluster)) {
             ServerProcess server = cluster.server("s1");
             RingKvClient member = server.gateway().client();
-            RingKvClient unchecked = server.gateway().anonymousClient();
+            RingKvClient unchecked = server.access().anonymous(null).view(member);
             Credentials admin = cluster.enableAuthentication();
             calls.awaitRules();
             Bytes key = Bytes.utf8("k");

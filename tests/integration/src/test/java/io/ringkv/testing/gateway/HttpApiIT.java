@@ -14,7 +14,6 @@ import io.grpc.stub.ClientCalls;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.http.Routes;
-import io.ringkv.gateway.kv.Store;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
@@ -52,7 +51,7 @@ final class HttpApiIT {
     @Test
     void theOpenApiDocumentListsTheRoutesOfTheApi() {
         Routes api = new Routes();
-        HttpApi.addTo(api, new Store(cluster::client, Runnable::run));
+        HttpApi.addTo(api);
 
         assertThat(s1.operations())
                 .containsAll(api.list())

@@ -38,6 +38,12 @@ final class SecureClusterIT {
     private static final List<String> INVALID = List.of("cluster/tls/expired", "other/client");
 
     private static final String CLIENT = "cluster/tls/client";
+    private static final String EVE = "cluster/tls/eve";
+
+    /** Passes the handshake, but names no user. */
+    private static final String NOBODY = "cluster/tls/nobody";
+
+    private static final String PASSWORD = "password-of-ann";
     private static final String MEMBER = "cluster/tls/member";
     private static final Map<String, String> EXPORTED = new HashMap<>();
 
@@ -68,7 +74,6 @@ final class SecureClusterIT {
         signInByCertificate();
     }
 
-    /** Ends by disabling authentication, because the ports of the gateway accept no credentials. */
     private static void signInByCertificate() {
         new CertificateAuthority(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
                 .issueClient("eve", "eve", Duration.ofDays(1));
@@ -82,7 +87,11 @@ final class SecureClusterIT {
                 Duration.ofSeconds(60),
                 () -> ringkv("get k" + eve).text.contains("PERMISSION_DENIED"),
                 () -> "eve is unknown");
-        assertThat(ringkv("auth disable").exitCode).isZero();
+        new CertificateAuthority(root.resolve("cluster/tls"), Instant.now(), new SecureRandom())
+                .issueClient("nobody", "nobody", Duration.ofDays(1));
+        shell("echo " + PASSWORD + " >password");
+        assertThat(ringkv("user add ann --role admin --new-password-file " + root.resolve("password")).exitCode)
+                .isZero();
         EmbeddedCluster.await(
                 Duration.ofSeconds(60),
                 () -> ringkv("auth status").text.contains("All servers"),
@@ -145,6 +154,26 @@ final class SecureClusterIT {
         assertThat(shell(plaintext + " set redis wrong").text).contains("requires TLS");
 
         assertThat(shell(redis + flags("--", CLIENT) + " get redis").text).contains("right");
+    }
+
+    @Test
+    void curlAndRedisCliAreServedOnlyAsAUserWithTheRight() {
+        String curl = "curl -sSi --noproxy '*' -m 60 --cacert cluster/tls/ca.crt -d 1 https://127.0.0.1:" + (BASE + 3)
+                + "/v1/kv/users";
+        assertThat(shell(curl + flags("--", NOBODY)).text).contains("1.1 401", "WWW-Authenticate: Basic");
+        assertThat(shell(curl + flags("--", EVE)).text).contains("1.1 403");
+        assertThat(shell(curl + flags("--", CLIENT) + " -u ann:wrong").text).contains("1.1 401");
+        assertThat(shell(curl + flags("--", NOBODY) + " -u ann:" + PASSWORD).text)
+                .contains("1.1 200");
+
+        String redis = "redis-cli -h 127.0.0.1 -p " + (BASE + 4) + " --tls --cacert cluster/tls/ca.crt";
+        String asAnn = redis + flags("--", NOBODY) + " --user ann";
+        assertThat(shell(redis + flags("--", NOBODY) + " get users").text).contains("NOAUTH");
+        assertThat(shell(redis + flags("--", EVE) + " get users").text).contains("NOPERM");
+        assertThat(shell("REDISCLI_AUTH=wrong " + asAnn + " get users").text).contains("WRONGPASS");
+        assertThat(shell("REDISCLI_AUTH=" + PASSWORD + " " + asAnn + " -3 incr users").text)
+                .isEqualTo("2\n");
+        assertThat(shell("cat cluster/*/log cluster/*/audit.log").text).doesNotContain(PASSWORD);
     }
 
     @Test

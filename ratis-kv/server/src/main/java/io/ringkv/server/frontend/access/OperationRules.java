@@ -3,6 +3,7 @@ package io.ringkv.server.frontend.access;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
+import io.ringkv.auth.rules.IdempotencyClaim;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
@@ -179,7 +180,13 @@ public final class OperationRules {
         IdempotentOp operation = parse(IdempotentOp.parser());
         return switch (operation.getOperationCase()) {
             case PUT, DELETE -> keys(false, true);
-            case COMPARE_AND_SET, INCREMENT, TXN, OPERATION_NOT_SET -> keys(true, true);
+            case COMPARE_AND_SET ->
+                IdempotencyClaim.matches(
+                                operation.getCompareAndSet().getKey(),
+                                operation.getCompareAndSet().getExpectedRevision())
+                        ? null
+                        : keys(true, true);
+            case INCREMENT, TXN, OPERATION_NOT_SET -> keys(true, true);
             case BATCH -> items(operation.getBatch().getItemsList());
         };
     }
