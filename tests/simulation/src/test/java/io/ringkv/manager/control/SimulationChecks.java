@@ -11,11 +11,13 @@ import io.ringkv.manager.operation.OperationKind;
 import io.ringkv.manager.operation.OperationStatus;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.placement.OperationLimits;
+import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.RecordedEvent;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.MarkServer;
+import io.ringkv.manager.state.command.StartOperation;
 import io.ringkv.manager.state.event.OperationChanged;
 import io.ringkv.manager.state.event.ReplicasChanged;
 import io.ringkv.manager.state.event.ShardSplit;
@@ -25,6 +27,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -38,6 +41,9 @@ final class SimulationChecks {
     private final SortedMap<Integer, ShardModel> shards;
     private final Map<OperationKind, Integer> done = new EnumMap<>(OperationKind.class);
     private final Map<String, Integer> ended = new TreeMap<>();
+
+    /** Operations on shards that seemed to have lost their majority when another started. The limits leave these out. */
+    private final Set<Long> uncounted = new TreeSet<>();
 
     SimulationChecks(
             SimulatedNetwork network, SortedMap<Integer, ServerModel> servers, SortedMap<Integer, ShardModel> shards) {
@@ -118,6 +124,15 @@ final class SimulationChecks {
         if (isLeading && command instanceof MarkServer mark && mark.to() == ServerState.DOWN) {
             checkDown(by, mark.server(), limits);
         }
+        ClusterController controller = by.controller();
+        if (controller != null && command instanceof StartOperation) {
+            PlacementView view = controller.placementView();
+            view.shards().stream()
+                    .filter(view::isLost)
+                    .map(shard -> by.state().operations().of(shard.shard()))
+                    .filter(Objects::nonNull)
+                    .forEach(operation -> uncounted.add(operation.number()));
+        }
     }
 
     private void checkDown(ManagerMember by, ServerId server, LivenessLimits limits) {
@@ -146,14 +161,17 @@ final class SimulationChecks {
     }
 
     private void checkLimits(Operation started, ClusterState state, OperationLimits limits) {
-        List<Operation> running = List.copyOf(state.operations().running().values());
+        List<Operation> running = state.operations().running().values().stream()
+                .filter(other -> other.order().requester() == Requester.OPERATOR || !uncounted.contains(other.number()))
+                .toList();
         if (started.order().requester() == Requester.OPERATOR
                 || running.stream().anyMatch(other -> other.order().requester() == Requester.OPERATOR)) {
             return;
         }
         boolean isChange = started.order().kind().changesVoters();
         long alike = running.stream()
-                .filter(other -> other.order().kind().changesVoters() == isChange)
+                .filter(other ->
+                        other.order().split() == null && other.order().kind().changesVoters() == isChange)
                 .count();
         assertThat(alike)
                 .as("%s: operations at once when %s starts: %s", network.context(), started, running)
