@@ -90,7 +90,11 @@ class SplitControlTest extends LeadingManager {
         pass(1);
         assertThatThrownBy(() -> split(1, true)).hasMessageContaining("session table");
 
-        edit(1, report -> report.setSessionBytes(0));
+        edit(1, report -> report.setSessionBytes(0).setRestoring(true));
+        pass(1);
+        assertThatThrownBy(() -> split(1, true)).hasMessageContaining("being restored");
+
+        edit(1, report -> report.setRestoring(false));
         pass(1);
         HeartbeatCache.Reception unused = controller.heartbeat(
                 id(2),

@@ -120,6 +120,10 @@ public final class StatusCommand extends InspectCommand {
                 ReportedLoss.of(view).stream().map(ReportedLoss::describe).toList());
         document.put("ringEpoch", view.status().getRingEpoch());
         document.put("replicationFactor", view.status().getReplicationFactor());
+        document.put("autoSplit", view.status().getAutoSplit());
+        document.put(
+                "splitBytes",
+                view.status().getSplitBytes() == 0 ? null : view.status().getSplitBytes());
         new FeatureLevels(view).addTo(document);
         document.put("managerLeader", view.managerLeader());
         List<Object> managers = new ArrayList<>();
@@ -169,7 +173,10 @@ public final class StatusCommand extends InspectCommand {
         view.status().getNoticesList().forEach(notice -> console.line("  " + console.yellow("i") + " " + notice));
         printManagers(view, console);
         console.line("Ring      epoch " + view.status().getRingEpoch() + ", replication factor "
-                + view.status().getReplicationFactor());
+                + view.status().getReplicationFactor()
+                + (view.status().getAutoSplit()
+                        ? ", auto-split above " + Sizes.bytes(view.status().getSplitBytes())
+                        : ""));
         int total = view.shards().size();
         console.line("Shards    " + total + ": " + view.shardsWithLeader() + " with a leader, "
                 + view.shardsFullyReplicated() + " fully replicated, " + (total - view.shardsFullyReplicated())

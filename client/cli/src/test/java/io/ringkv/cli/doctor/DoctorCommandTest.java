@@ -43,6 +43,15 @@ final class DoctorCommandTest {
     }
 
     @Test
+    void warnsOfAHotKey() {
+        client.status = with(status -> status.getShardsBuilder(0).setHotSpot("90% of them for the key cart"));
+
+        assertThat(CommandRun.of(client, "doctor").out())
+                .containsPattern("hot spot +WARNING")
+                .contains("the key cart");
+    }
+
+    @Test
     void failsWhileALossIsNotAcknowledged() {
         DataLoss.Builder loss = DataLoss.newBuilder().setId("id").setDescription("see quarantine/x");
         client.status = with(status -> {

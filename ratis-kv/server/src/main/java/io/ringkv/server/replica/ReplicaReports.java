@@ -122,7 +122,8 @@ final class ReplicaReports {
                     .setLevel(meta.level())
                     .setRevision(meta.revision())
                     .setRange(ShardMapMessages.toMessage(meta.range()))
-                    .setSessionBytes(stats.sessionBytes());
+                    .setSessionBytes(stats.sessionBytes())
+                    .setRestoring(meta.frozen());
             if (replica.serving()) {
                 report.setLoad(replica.load().report(meta.range()));
             }

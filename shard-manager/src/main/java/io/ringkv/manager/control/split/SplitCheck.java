@@ -85,6 +85,9 @@ public final class SplitCheck {
             if (report == null || !isHealthy.test(voter, shard)) {
                 return "its replica on " + label(voter) + " is not healthy and up to date";
             }
+            if (report.getRestoring()) {
+                return "it is being restored from a backup";
+            }
             if (report.hasSplit() || report.getRangeEpoch() != shard.record().rangeEpoch()) {
                 return "it has not yet deleted the half that its last split gave away";
             }

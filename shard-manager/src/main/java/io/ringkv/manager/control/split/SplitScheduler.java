@@ -35,6 +35,9 @@ public final class SplitScheduler {
     private static final long LOOK_MILLIS = 1_000;
     private static final int NOTICES_MOST = 3;
 
+    /** Each check passes over all shards. */
+    private static final int LARGEST_EXAMINED = 100;
+
     /** Hashing spreads keys evenly, so a half that is this much denser than the other holds a large hash tag. */
     private static final int UNEVEN_DENSITY = 8;
 
@@ -117,6 +120,7 @@ public final class SplitScheduler {
         List<ManagedShard> large = state.shards().values().stream()
                 .filter(shard -> check.bytesOf(shard) > limit)
                 .sorted(Comparator.comparingLong(check::bytesOf).reversed())
+                .limit(LARGEST_EXAMINED)
                 .toList();
         for (ManagedShard shard : large) {
             String size = SplitCheck.mebibytes(check.bytesOf(shard));

@@ -51,6 +51,7 @@ final class ShardSplitCommandIT {
                             .err())
                     .contains("write KiB, MiB");
             ringkv(cluster, "cluster set auto-split on").exitsWith(0);
+            assertThat(ringkv(cluster, "status").out()).contains("auto-split above 256.0 MiB");
             assertThat(ringkv(cluster, "cluster set split-size 1GiB --plan").out())
                     .contains("will be on. Shards above 1024 MiB: 0 of 3");
         }
