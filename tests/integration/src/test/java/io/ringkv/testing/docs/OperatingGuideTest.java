@@ -32,7 +32,11 @@ final class OperatingGuideTest {
             "docs/sizing.md",
             "docs/import-export.md",
             "docs/operating.md",
+            "docs/leases.md",
             "docs/monitoring.md",
+            "docs/security.md",
+            "docs/transactions.md",
+            "docs/watch.md",
             "docs/troubleshooting.md",
             "docs/upgrading.md",
             "docs/users.md",
@@ -42,12 +46,12 @@ final class OperatingGuideTest {
 
     /** The arguments of a command at the start of a line or after a pipe, up to a comment, pipe or redirection. */
     private static final Pattern EXAMPLE =
-            Pattern.compile("(?m)(?:^|\\| )(?:\\./)?(?:scripts/)?ringkv ((?:\"[^\"\n]*\"|[^\"#|>`\n])+)");
+            Pattern.compile("(?m)(?:^|\\| )(?:\\./)?(?:scripts/)?ringkv (?!\\()((?:\"[^\"\n]*\"|[^\"#|>`\n])+)");
 
     /** The arguments of a command in running text. A placeholder such as {@code COMMAND} is not a command. */
     private static final Pattern MENTION = Pattern.compile("`ringkv ([a-z][^`]*)`");
 
-    private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|(\\S+)");
+    private static final Pattern WORD = Pattern.compile("[\"']([^\"']*)[\"']|(\\S+)");
 
     @ParameterizedTest
     @MethodSource("examples")
