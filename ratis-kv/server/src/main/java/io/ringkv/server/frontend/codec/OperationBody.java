@@ -155,7 +155,7 @@ public final class OperationBody {
 
     /** Whether a GET wants the value that has this mod revision. */
     public boolean valueWanted(long modRevision) {
-        return valuesWanted && modRevision != cachedRevision;
+        return valuesWanted && (cachedRevision == 0 || modRevision != cachedRevision);
     }
 
     /** Whether the operation may increase the amount of stored data. */

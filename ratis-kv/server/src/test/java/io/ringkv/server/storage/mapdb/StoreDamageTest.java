@@ -114,7 +114,12 @@ final class StoreDamageTest {
     private static boolean reads(ShardStore store, String key, byte @Nullable [] expected, long seed) {
         byte[] found;
         try {
-            found = store.get(bytes(key));
+            try {
+                found = store.get(bytes(key));
+            } finally {
+                // Compiled code reports a fault of a mapped file later, at the latest after the next native call.
+                Thread.yield();
+            }
         } catch (RuntimeException | AssertionError | InternalError e) {
             return false;
         }
