@@ -22,8 +22,27 @@ final class SabotageIT {
             value = Sabotage.class,
             names = {"NO_SESSION_TABLE", "CAS_WITHOUT_REVISION", "HALF_BATCH", "SKIPPED_PAGE"})
     void isSeen(Sabotage sabotage) throws Exception {
-        RunResult result = new SabotagedRun(sabotage).quietly(Duration.ofSeconds(3));
+        assertViolated(new SabotagedRun(sabotage).quietly(Duration.ofSeconds(3), 1));
+    }
 
+    /** The workloads provoke these interleavings, which need transactions over several shards. */
+    @Tag("soak")
+    @ParameterizedTest
+    @EnumSource(
+            value = Sabotage.class,
+            names = {
+                "WRITE_PAST_LOCK",
+                "UNSEEN_DELETION",
+                "GET_PAST_LOCK",
+                "MULTI_GET_PAST_LOCK",
+                "MULTI_GET_WAITS_ONCE"
+            })
+    void isProvoked(Sabotage sabotage) throws Exception {
+        assertViolated(new SabotagedRun(sabotage)
+                .quietly(Duration.ofSeconds(sabotage.run().seconds()), 3));
+    }
+
+    private static void assertViolated(RunResult result) {
         assertThat(result.verdict()).as("%s", result.checks()).isEqualTo(Verdict.VIOLATED);
         assertThat(result.checks())
                 .filteredOn(check -> check.verdict() == Verdict.VIOLATED)

@@ -24,9 +24,9 @@ final class SabotagedRun {
     }
 
     /** Reads and writes while nothing is done to a cluster of one server. */
-    RunResult quietly(Duration time) throws InterruptedException {
+    RunResult quietly(Duration time, int shards) throws InterruptedException {
         EmbeddedClusterOptions options =
-                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(1);
+                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(shards);
         for (Map.Entry<String, String> setting : sabotage.settings().entrySet()) {
             options = options.withServerSetting(setting.getKey(), setting.getValue());
         }

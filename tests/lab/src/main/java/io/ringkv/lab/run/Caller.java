@@ -51,6 +51,14 @@ final class Caller {
         }
     }
 
+    /** Performs and counts one operation at once, unless nothing more can be recorded. */
+    void runOnce(Call call) {
+        if (log.reserve()) {
+            Operation done = perform(call);
+            counts.count(done, done.endNanos() - done.startNanos());
+        }
+    }
+
     /** Does one operation. */
     Operation perform(Call call) {
         long start = recorder.nowNanos();

@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Runs the callers of a run. {@link #close} stops them and waits for their operations in flight. */
@@ -114,7 +115,31 @@ public final class Load implements AutoCloseable {
 
     private Access access(int caller) {
         RingKvClient client = clients.get(caller % options.clients());
-        return new Access(client, clients.get(options.clients()), clients, options.timeout(), endpoints);
+        return new Access(
+                client,
+                clients.get(options.clients()),
+                clients,
+                options.timeout(),
+                endpoints,
+                new SecondCaller(caller + 1));
+    }
+
+    /** Performs the operations that a caller puts into the middle of its own. Takes a process number only if it is used. */
+    private final class SecondCaller implements Consumer<Call> {
+        private final int number;
+        private @Nullable Caller caller;
+
+        SecondCaller(int number) {
+            this.number = number;
+        }
+
+        @Override
+        public void accept(Call call) {
+            if (caller == null) {
+                caller = new Caller(access(number), recorder, counts, Pace.closedLoop());
+            }
+            caller.runOnce(call);
+        }
     }
 
     /**

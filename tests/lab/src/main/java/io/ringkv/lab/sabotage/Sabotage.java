@@ -257,6 +257,15 @@ public enum Sabotage {
             return EntryRule.readingServer(WrongIsolation::withUnlockedReads);
         }
     },
+    /** Shared locks stop only transactions. */
+    WRITE_PAST_LOCK(
+            "a plain write ignores the shared locks of a read-only transaction",
+            runs(BANK, "none", 20).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.server(WrongIsolation::withWritesPastSharedLocks);
+        }
+    },
     /** Gets miss acknowledged commits. */
     GET_PAST_LOCK(
             "a get does not wait for a locked key", runs(APPEND, "none", 15).withKeys(10)) {
@@ -274,12 +283,30 @@ public enum Sabotage {
             return ForwardingReader.server(WrongIsolation::withMultiGetsPastLocks);
         }
     },
+    /** Multi-gets miss a transaction that commits while they wait. */
+    MULTI_GET_WAITS_ONCE(
+            "a multi-get waits only for the first lock that it meets",
+            runs(APPEND, "none", 20).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongIsolation::withMultiGetsWaitingOnce);
+        }
+    },
     /** Scans miss acknowledged commits. */
     SCAN_PAST_LOCK(
             "a scan does not wait for locked keys", runs(APPEND, "none", 20).withKeys(10)) {
         @Override
         public ServerParts server(String label) {
             return ForwardingReader.server(WrongIsolation::withScansPastLocks);
+        }
+    },
+    /** Absent keys are not validated. */
+    UNSEEN_DELETION(
+            "a read-only transaction misses that an absent key was created and deleted again",
+            runs(BANK, "none", 20).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongIsolation::withUnseenDeletions);
         }
     },
     /** A resent TXN commits without its parts. */
@@ -317,6 +344,15 @@ public enum Sabotage {
         @Override
         public RingKvClient client(RingKvClient client) {
             return WrongCommits.abortingInDoubt(client);
+        }
+    },
+    /** Snapshots without parts. Each move takes and installs a snapshot, however short the log is. */
+    SNAPSHOT_WITHOUT_PARTS(
+            "snapshots do not contain the prepared parts of transactions",
+            runs(BANK, "move", 120).withServers(4).withKeys(10)) {
+        @Override
+        public ServerParts server(String label) {
+            return snapshots(engine -> SnapshotEdit.onWriting(engine, SnapshotEdit.Contents::withoutParts));
         }
     },
     /** Late instructions change voters. */

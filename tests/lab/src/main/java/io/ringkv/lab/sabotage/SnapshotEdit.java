@@ -4,6 +4,7 @@ import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.log.ByteReader;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.SessionCodec;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
@@ -64,6 +65,15 @@ final class SnapshotEdit {
         /** Loses all sessions. */
         Contents withoutSessions() {
             state.sessions().freeze().forEach(state.sessions()::remove);
+            return this;
+        }
+
+        /** Loses the prepared parts of transactions. */
+        Contents withoutParts() {
+            Map<byte[], byte[]> parts =
+                    records.subMap(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.INTENT + 1});
+            parts.forEach((key, record) -> state.countRecord(key, record, null));
+            parts.clear();
             return this;
         }
 

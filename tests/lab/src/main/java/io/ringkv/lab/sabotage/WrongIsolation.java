@@ -1,7 +1,14 @@
 package io.ringkv.lab.sabotage;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.TxnCheck;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.TxnWrite;
+import io.ringkv.server.engine.KeyLockedException;
 import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
@@ -15,10 +22,15 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Sabotages that break the isolation of transactions from each other and from plain operations. */
 final class WrongIsolation {
+    /** The lab's keys for transactions have hash tags, so a key with this prefix lies on the same shard. */
+    private static final ByteString SHADOW = ByteString.copyFromUtf8("shadow/");
+
     private WrongIsolation() {}
 
     /**
@@ -45,6 +57,37 @@ final class WrongIsolation {
         return check.hasModRevision()
                 && check.getModRevision() == (record == null ? 0 : record.modRevision())
                 && reader.summary().transactions().lockOf(InternalKey.data(check.getKey())) == null;
+    }
+
+    /**
+     * The shared locks of read-only transactions stop other transactions, but no plain write. They are taken on a shadow
+     * of each key, which every transaction that writes the key deletes.
+     */
+    static EntryRule withWritesPastSharedLocks() {
+        return (place, to) -> {
+            OperationCursor operation = place.operation();
+            if (operation.type() == LogOperationType.PREPARE) {
+                PrepareOp.Builder prepare = Protobuf.body(PrepareOp.parser(), operation).toBuilder();
+                prepare.getChecksBuilderList().stream()
+                        .filter(check -> check.getConditionCase() == TxnCheck.ConditionCase.CONDITION_NOT_SET)
+                        .forEach(check -> check.setKey(SHADOW.concat(check.getKey())));
+                EntryRule.rewrite(operation, prepare.addAllWrites(shadows(prepare.getWritesList())), to);
+            } else if (operation.type() == LogOperationType.TXN) {
+                TxnOp txn = Protobuf.body(TxnOp.parser(), operation);
+                EntryRule.rewrite(operation, txn.toBuilder().addAllWrites(shadows(txn.getWritesList())), to);
+            } else {
+                EntryRule.copy(operation, to);
+            }
+        };
+    }
+
+    private static List<TxnWrite> shadows(List<TxnWrite> writes) {
+        return writes.stream()
+                .map(write -> DeleteOp.newBuilder().setKey(SHADOW.concat(TxnMessages.keyOf(write.getItem()))))
+                .map(delete -> TxnWrite.newBuilder()
+                        .setItem(BatchItem.newBuilder().setDelete(delete))
+                        .build())
+                .toList();
     }
 
     /** A read of one key finds no locks. The leader still sees the parts and commit records that it has to finish. */
@@ -95,12 +138,71 @@ final class WrongIsolation {
         };
     }
 
+    /** A read of several keys waits for the first lock that it meets, and then ignores all others. */
+    static ShardReader withMultiGetsWaitingOnce(ShardReader real) {
+        return new WaitingOnce(real);
+    }
+
+    /** Recognizes a read that is executed again by its keys. */
+    private static final class WaitingOnce extends ForwardingReader {
+        private final ShardReader real;
+        private final Map<List<ByteString>, TransactionTable.Lock> awaited = new ConcurrentHashMap<>();
+
+        WaitingOnce(ShardReader real) {
+            super(real);
+            this.real = real;
+        }
+
+        @Override
+        public @Nullable List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) {
+            return read(keys, byteLimit, false);
+        }
+
+        @Override
+        public @Nullable List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+            return read(keys, byteLimit, true);
+        }
+
+        private @Nullable List<@Nullable StoredRecord> read(List<byte[]> keys, long byteLimit, boolean fromHeap) {
+            List<ByteString> read = keys.stream().map(ByteString::copyFrom).toList();
+            TransactionTable.Lock first = awaited.get(read);
+            ShardReader reader = first != null && isReleased(first) ? real.ignoringLocks() : real;
+            try {
+                List<@Nullable StoredRecord> records =
+                        fromHeap ? reader.multiGetFromHeap(keys, byteLimit) : reader.multiGet(keys, byteLimit);
+                if (records != null) {
+                    awaited.remove(read);
+                }
+                return records;
+            } catch (KeyLockedException e) {
+                awaited.putIfAbsent(read, e.lock());
+                throw e;
+            }
+        }
+
+        private boolean isReleased(TransactionTable.Lock lock) {
+            TransactionTable.Lock now = real.summary().transactions().lockOf(lock.dataKey());
+            return now == null || now.prepareId() != lock.prepareId();
+        }
+    }
+
     /** A scan does not wait for locks. */
     static ShardReader withScansPastLocks(ShardReader real) {
         return new ForwardingReader(real) {
             @Override
             public ScanPage scan(ScanRange range) {
                 return ignoringLocks().scan(range);
+            }
+        };
+    }
+
+    /** Replies say that nothing was ever deleted, so a key that was absent twice counts as absent in between. */
+    static ShardReader withUnseenDeletions(ShardReader real) {
+        return new ForwardingReader(real) {
+            @Override
+            public ShardSummary summary() {
+                ShardSummary summary = super.summary();
+                return new ShardSummary(summary.control(), summary.counts(), 0, summary.transactions());
             }
         };
     }

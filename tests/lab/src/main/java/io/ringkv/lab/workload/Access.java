@@ -1,12 +1,15 @@
 package io.ringkv.lab.workload;
 
 import io.ringkv.client.BlockingRingKvClient;
+import io.ringkv.client.Bytes;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.id.ShardId;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The clients and options through which one caller reaches the store. Used by one thread; the clients are shared.
@@ -16,9 +19,15 @@ import java.util.List;
  * @param all the clients of all callers, and the one that only reads
  * @param timeout within which each operation must have its outcome
  * @param endpoints where the store is, for those who do not use a client
+ * @param secondCaller performs and records the operations of {@link #alongside}
  */
 public record Access(
-        RingKvClient client, RingKvClient reader, List<RingKvClient> all, Duration timeout, String endpoints) {
+        RingKvClient client,
+        RingKvClient reader,
+        List<RingKvClient> all,
+        Duration timeout,
+        String endpoints,
+        Consumer<Call> secondCaller) {
     /** Copies the list. */
     public Access {
         all = List.copyOf(all);
@@ -27,6 +36,19 @@ public record Access(
     /** The client, waiting. */
     public BlockingRingKvClient blocking() {
         return client.blocking();
+    }
+
+    /** The shard of a key, as far as the client knows. */
+    ShardId shardOf(Bytes key) {
+        return blocking().locate(key).shard().id();
+    }
+
+    /**
+     * Performs an operation in the middle of the current one, through the next client. The history has it as an operation
+     * of another process, with its own outcome, so its failure is not thrown.
+     */
+    void alongside(Call call) {
+        secondCaller.accept(call);
     }
 
     /** How to write. */

@@ -5,8 +5,11 @@ import io.ringkv.client.BlockingTransaction;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
+import io.ringkv.client.MultiGetResult;
+import io.ringkv.client.PutResult;
 import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.MicroOperation;
@@ -18,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.IntStream;
@@ -29,11 +33,15 @@ import java.util.stream.Stream;
  *
  * <p>The lists come in groups that lie on one shard, so that a multi-get and a batch of a group are atomic. Every
  * read records a whole list, so a group is replaced by a new generation after a few appends.
+ *
+ * <p>Every fourth caller provokes reads that meet the lock of a committed transaction ({@link Interleavings}).
  */
 final class AppendWorkload implements Workload {
     private static final int LISTS_PER_GROUP = 3;
     private static final int APPENDS_PER_GENERATION = 32;
     private static final int MAX_STEPS = 4;
+    private static final int CALLERS_PER_TEAM = 4;
+    private static final int PROVOKING_CALLER = 2;
 
     private final KeySpace space;
     private final List<String> groups;
@@ -50,6 +58,9 @@ final class AppendWorkload implements Workload {
 
     @Override
     public Operator operator(int number, SplittableRandom random) {
+        if (number % CALLERS_PER_TEAM == PROVOKING_CALLER) {
+            return new Interleavings(number / CALLERS_PER_TEAM, random);
+        }
         Deque<MicroOperation> appended = new ArrayDeque<>();
         return () -> {
             MicroOperation last = appended.poll();
@@ -153,11 +164,14 @@ final class AppendWorkload implements Workload {
 
     /** Reads all lists in the group of this one. */
     private Call multiGet(MicroOperation step) {
-        String group = step.key().substring(0, step.key().indexOf('/') + 1);
-        List<MicroOperation> steps = IntStream.range(0, LISTS_PER_GROUP)
-                .mapToObj(list -> new MicroOperation(false, group + list, Datum.nothing()))
-                .toList();
+        List<MicroOperation> steps = readsOf(step.key().substring(0, step.key().indexOf('/')));
         return call(steps, access -> answer(steps, entries(steps, access)));
+    }
+
+    private static List<MicroOperation> readsOf(String group) {
+        return IntStream.range(0, LISTS_PER_GROUP)
+                .mapToObj(list -> new MicroOperation(false, group + "/" + list, Datum.nothing()))
+                .toList();
     }
 
     /** A scan ends its page before a locked key, so it is atomic only per key, and only one list is recorded. */
@@ -232,5 +246,95 @@ final class AppendWorkload implements Workload {
 
     private static Call call(List<MicroOperation> steps, Call.Action action) {
         return new Call(Function.TXN, "", MicroOperation.toDatum(steps), action);
+    }
+
+    /**
+     * A caller that reads a list after its transaction is acknowledged and before its shard has been told. It sends no
+     * COMMIT, so the lock stays until the home's leader does. Each round has new lists that no other caller uses, so it
+     * does not depend on the throughput or on what other callers do.
+     */
+    private final class Interleavings implements Operator {
+        private static final int KINDS = 4;
+
+        private final int team;
+        private final SplittableRandom random;
+        private long round;
+
+        Interleavings(int team, SplittableRandom random) {
+            this.team = team;
+            this.random = random;
+        }
+
+        @Override
+        public Call next() {
+            String generation = ".t" + team + "r" + round;
+            String group = groups.get(random.nextInt(groups.size())) + generation;
+            List<MicroOperation> reads = readsOf(group);
+            return call(reads, access -> {
+                ShardId participant = access.shardOf(space.member(group, 0));
+                Optional<String> home = groups.stream()
+                        .map(other -> other + generation)
+                        .filter(other -> access.shardOf(space.member(other, 0)).compareTo(participant) < 0)
+                        .findFirst();
+                return answer(reads, home.isEmpty() ? entries(reads, access) : provoke(home.get(), group, access));
+            });
+        }
+
+        /** Returns a multi-get of the group. */
+        private Map<Bytes, KeyValue> provoke(String home, String group, Access access) {
+            List<MicroOperation> reads = readsOf(group);
+            int kind = (int) ((team + round++) % KINDS);
+            if (kind == KINDS - 1) {
+                return multiGetPastTwoLocks(home, group, access);
+            }
+            MicroOperation read = reads.get(0);
+            access.alongside(commitLeavingLock(home, group, 0));
+            access.alongside(kind == 0 ? get(read) : kind == 1 ? multiGet(read) : scan(read));
+            return entries(reads, access);
+        }
+
+        /**
+         * While a multi-get waits for the first list, a transaction commits and keeps the second locked, and then a plain
+         * put appends to the third. A multi-get that waits only once finds the put without the transaction.
+         */
+        private Map<Bytes, KeyValue> multiGetPastTwoLocks(String home, String group, Access access) {
+            List<MicroOperation> reads = readsOf(group);
+            StepwiseCommit blocker = StepwiseCommit.writing(access, puts(List.of(first(home, 0), first(group, 0))));
+            if (!blocker.prepare()) {
+                return entries(reads, access);
+            }
+            CompletableFuture<MultiGetResult> waiting = access.client()
+                    .multiGet(reads.stream().map(AppendWorkload.this::key).toList(), access.read());
+            access.alongside(commitLeavingLock(home, group, 1));
+            MicroOperation plain = first(group, 2);
+            access.alongside(call(List.of(plain), other -> {
+                CompletableFuture<PutResult> put =
+                        other.client().put(key(plain), extended(Optional.empty(), plain), other.write());
+                // Awaiting the put first would give the home's leader more time to release the second list.
+                blocker.abort();
+                Futures.await(put);
+                return answer(List.of(plain));
+            }));
+            return Futures.await(waiting).entries();
+        }
+
+        private Call commitLeavingLock(String home, String group, int list) {
+            List<MicroOperation> steps = List.of(first(home, list), first(group, list));
+            return call(steps, access -> {
+                StepwiseCommit commit = StepwiseCommit.writing(access, puts(steps));
+                return applied(commit.prepare() && commit.decide(), steps);
+            });
+        }
+
+        /** The only append to a list, which therefore needs no read. */
+        private MicroOperation first(String group, int list) {
+            return new MicroOperation(true, group + "/" + list, Datum.of(1));
+        }
+
+        private Batch puts(List<MicroOperation> steps) {
+            Batch.Builder batch = Batch.builder();
+            steps.forEach(append -> batch.put(key(append), extended(Optional.empty(), append)));
+            return batch.build();
+        }
     }
 }

@@ -5,7 +5,6 @@ import io.ringkv.client.BlockingTransaction;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
-import io.ringkv.common.id.ShardId;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import java.util.ArrayList;
@@ -16,6 +15,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -24,22 +24,70 @@ import java.util.stream.Stream;
  * deleted, so transactions also depend on keys that are absent.
  *
  * <p>Every fourth caller commits as a failing client would ({@link UnreliableCommit}). Its locks stay for a second, so it
- * has a bank of its own.
+ * has a bank of its own. Another fourth provokes rare interleavings ({@link BankInterleavings}).
  */
 final class BankWorkload implements Workload {
     private static final int KEYS_PER_BANK = 5;
     private static final int ACCOUNTS_PER_KEY = 2;
     private static final long OPENING_BALANCE = 5;
-    private static final int CALLERS_PER_UNRELIABLE = 4;
+    private static final int CALLERS_PER_TEAM = 4;
+    private static final int PROVOKING_CALLER = 2;
+    private static final int UNRELIABLE_CALLER = 3;
     private static final long SLOW_READ_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
     /** @param opening the first balance of each account */
-    private record Bank(String name, List<Bytes> accounts, List<Long> opening) {}
+    record Bank(String name, List<Bytes> accounts, List<Long> opening) {
+        /** A bank whose accounts lie with the keys, in turn. */
+        static Bank of(KeySpace space, String name, List<String> keys, List<Long> opening) {
+            List<Bytes> accounts = IntStream.range(0, opening.size())
+                    .mapToObj(i -> space.key(keys.get(i % keys.size()) + "." + name + "/" + i))
+                    .toList();
+            return new Bank(name, accounts, opening);
+        }
+    }
 
-    private record Transfer(Bytes source, Bytes target, long amount) {}
+    /** A transfer between two accounts of a bank, given by their numbers. */
+    record Transfer(Bank bank, int from, int to, long amount) {
+        Bytes source() {
+            return bank.accounts().get(from);
+        }
+
+        Bytes target() {
+            return bank.accounts().get(to);
+        }
+
+        /** @param action performs the transfer, and returns whether it was applied */
+        Call call(Predicate<Access> action) {
+            return new Call(
+                    Function.TRANSFER,
+                    bank.name(),
+                    numbers(List.of((long) from, (long) to, amount)),
+                    access -> action.test(access) ? Answer.done() : Answer.refusedUnseen());
+        }
+
+        boolean inTransaction(Access access) {
+            return access.blocking().transact(transaction -> move(this, transaction), access.write());
+        }
+
+        /** Reads the source with a plain get, then changes it if it is unchanged, and increments the target unread. */
+        boolean ifUnchanged(Access access, Predicate<Batch> commit) {
+            Optional<KeyValue> read =
+                    access.blocking().get(source(), access.read()).entry();
+            long left = balance(read.map(KeyValue::value)) - amount;
+            if (left < 0) {
+                return false;
+            }
+            Expectation unchanged = Expectation.revision(read.orElseThrow().modRevision());
+            Batch.Builder debit = left == 0
+                    ? Batch.builder().compareAndDelete(source(), unchanged)
+                    : Batch.builder().compareAndSet(source(), unchanged, Bytes.utf8(Long.toString(left)));
+            return commit.test(debit.increment(target(), amount).build());
+        }
+    }
 
     private final List<Bank> shared = new ArrayList<>();
     private final List<Bank> unreliable = new ArrayList<>();
+    private final List<BankInterleavings> provoking = new ArrayList<>();
 
     /** @param keys names that lie on all shards; the accounts lie with them */
     BankWorkload(KeySpace space, List<String> keys, int callers) {
@@ -47,26 +95,25 @@ final class BankWorkload implements Workload {
             List<String> own = keys.subList(first, Math.min(keys.size(), first + KEYS_PER_BANK));
             shared.add(bank(space, "b" + first, own));
             // A single coin deletes and creates its two accounts with every transfer.
-            shared.add(bank(space, "coin" + first, own, List.of(1L, 0L)));
+            shared.add(Bank.of(space, "coin" + first, own, List.of(1L, 0L)));
         }
-        for (int i = 0; i < callers / CALLERS_PER_UNRELIABLE; i++) {
-            unreliable.add(bank(space, "u" + i, keys.subList(0, Math.min(keys.size(), KEYS_PER_BANK))));
+        for (int caller = 0; caller < callers; caller++) {
+            int team = caller / CALLERS_PER_TEAM;
+            if (caller % CALLERS_PER_TEAM == UNRELIABLE_CALLER) {
+                unreliable.add(bank(space, "u" + team, keys.subList(0, Math.min(keys.size(), KEYS_PER_BANK))));
+            } else if (caller % CALLERS_PER_TEAM == PROVOKING_CALLER) {
+                provoking.add(new BankInterleavings(space, keys, team));
+            }
         }
     }
 
     private static Bank bank(KeySpace space, String name, List<String> keys) {
-        return bank(space, name, keys, Collections.nCopies(ACCOUNTS_PER_KEY * keys.size(), OPENING_BALANCE));
-    }
-
-    private static Bank bank(KeySpace space, String name, List<String> keys, List<Long> opening) {
-        List<Bytes> accounts = IntStream.range(0, opening.size())
-                .mapToObj(i -> space.key(keys.get(i % keys.size()) + "." + name + "/" + i))
-                .toList();
-        return new Bank(name, accounts, opening);
+        return Bank.of(space, name, keys, Collections.nCopies(ACCOUNTS_PER_KEY * keys.size(), OPENING_BALANCE));
     }
 
     private Stream<Bank> banks() {
-        return Stream.concat(shared.stream(), unreliable.stream());
+        return Stream.concat(Stream.of(shared, unreliable), provoking.stream().map(BankInterleavings::banks))
+                .flatMap(List::stream);
     }
 
     @Override
@@ -76,10 +123,13 @@ final class BankWorkload implements Workload {
 
     @Override
     public Operator operator(int number, SplittableRandom random) {
-        boolean isUnreliable = number % CALLERS_PER_UNRELIABLE == CALLERS_PER_UNRELIABLE - 1;
+        if (number % CALLERS_PER_TEAM == PROVOKING_CALLER) {
+            return provoking.get(number / CALLERS_PER_TEAM);
+        }
+        boolean isUnreliable = number % CALLERS_PER_TEAM == UNRELIABLE_CALLER;
         return () -> {
             Bank bank = isUnreliable
-                    ? unreliable.get(number / CALLERS_PER_UNRELIABLE)
+                    ? unreliable.get(number / CALLERS_PER_TEAM)
                     : shared.get(random.nextInt(shared.size()));
             int choice = random.nextInt(10);
             return choice < 3 ? balances(bank, choice == 0) : anyTransfer(bank, isUnreliable, random);
@@ -114,7 +164,7 @@ final class BankWorkload implements Workload {
     }
 
     /** @param slowly whether to read one account after the other, so that transfers come in between */
-    private static Call balances(Bank bank, boolean slowly) {
+    static Call balances(Bank bank, boolean slowly) {
         return new Call(
                 Function.BALANCES,
                 bank.name(),
@@ -143,15 +193,18 @@ final class BankWorkload implements Workload {
         boolean isPlain = isConditional && !isUnreliable && random.nextBoolean();
         int target = (source + (isPlain ? size / ACCOUNTS_PER_KEY : 1 + random.nextInt(size - 1))) % size;
         long amount = 1 + random.nextLong(bank.opening().get(0));
-        Transfer transfer =
-                new Transfer(bank.accounts().get(source), bank.accounts().get(target), amount);
-        return new Call(
-                Function.TRANSFER, bank.name(), numbers(List.of((long) source, (long) target, amount)), access -> {
-                    boolean applied = isConditional
-                            ? conditionally(transfer, isUnreliable, access, random)
-                            : access.blocking().transact(transaction -> move(transfer, transaction), access.write());
-                    return applied ? Answer.done() : Answer.refusedUnseen();
-                });
+        Transfer transfer = new Transfer(bank, source, target, amount);
+        if (!isConditional) {
+            return transfer.call(transfer::inTransaction);
+        }
+        return transfer.call(access -> transfer.ifUnchanged(access, batch -> {
+            if (access.shardOf(transfer.source()).equals(access.shardOf(transfer.target()))) {
+                return access.blocking().batch(batch, access.write()).applied();
+            }
+            return isUnreliable
+                    ? UnreliableCommit.run(access, batch, random)
+                    : access.blocking().transact(batch, access.write()).applied();
+        }));
     }
 
     private static boolean move(Transfer transfer, BlockingTransaction transaction) {
@@ -165,31 +218,6 @@ final class BankWorkload implements Workload {
         return true;
     }
 
-    /** Reads the source with a plain get, then changes it if it is unchanged, and increments the target unread. */
-    private static boolean conditionally(
-            Transfer transfer, boolean isUnreliable, Access access, SplittableRandom random) {
-        Optional<KeyValue> source =
-                access.blocking().get(transfer.source(), access.read()).entry();
-        long left = balance(source.map(KeyValue::value)) - transfer.amount();
-        if (left < 0) {
-            return false;
-        }
-        Expectation unchanged = Expectation.revision(source.orElseThrow().modRevision());
-        Batch.Builder debit = left == 0
-                ? Batch.builder().compareAndDelete(transfer.source(), unchanged)
-                : Batch.builder().compareAndSet(transfer.source(), unchanged, Bytes.utf8(Long.toString(left)));
-        Batch batch = debit.increment(transfer.target(), transfer.amount()).build();
-        List<ShardId> shards = batch.keys().stream()
-                .map(key -> access.blocking().locate(key).shard().id())
-                .toList();
-        if (shards.get(0).equals(shards.get(1))) {
-            return access.blocking().batch(batch, access.write()).applied();
-        }
-        return isUnreliable
-                ? new UnreliableCommit(access, batch, shards).run(random)
-                : access.blocking().transact(batch, access.write()).applied();
-    }
-
     private static void set(BlockingTransaction transaction, Bytes account, long balance) {
         if (balance == 0) {
             transaction.delete(account);
@@ -198,11 +226,11 @@ final class BankWorkload implements Workload {
         }
     }
 
-    private static long balance(Optional<Bytes> value) {
+    static long balance(Optional<Bytes> value) {
         return value.map(stored -> Long.parseLong(stored.toUtf8())).orElse(0L);
     }
 
-    private static Datum numbers(List<Long> numbers) {
+    static Datum numbers(List<Long> numbers) {
         return Datum.of(numbers.stream().map(Datum::of).toList());
     }
 }

@@ -47,6 +47,6 @@ final class FreshNamesTest {
 
     @SuppressWarnings("NullAway") // The calls of this test reach nothing.
     private static Access unusedAccess() {
-        return new Access(null, null, List.of(), Duration.ZERO, "");
+        return new Access(null, null, List.of(), Duration.ZERO, "", call -> {});
     }
 }
