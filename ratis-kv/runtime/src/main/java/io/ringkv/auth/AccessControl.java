@@ -16,11 +16,14 @@ import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermission;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
@@ -118,6 +121,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
             if (rules.getVersion() == storedVersion) {
                 return true;
             }
+            closeDirectoryToOthers();
             Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
             try {
                 try (FileChannel channel = openPrivate(temporary, StandardOpenOption.TRUNCATE_EXISTING)) {
@@ -131,6 +135,18 @@ public final class AccessControl implements SignIn, AutoCloseable {
                 LOG.warn("event=access-rules-not-stored version={} reason=\"{}\"", rules.getVersion(), e);
                 return false;
             }
+        }
+    }
+
+    /** Ratis and the stores create files by the umask, and a manager's log has the same secrets as the rules. */
+    private void closeDirectoryToOthers() {
+        try {
+            Set<PosixFilePermission> permissions = new HashSet<>(Files.getPosixFilePermissions(directory));
+            if (permissions.removeAll(PosixFilePermissions.fromString("------rwx"))) {
+                Files.setPosixFilePermissions(directory, permissions);
+            }
+        } catch (IOException | UnsupportedOperationException e) {
+            LOG.warn("event=data-directory-not-private reason=\"{}\" advice=\"Run chmod o= on it\"", e.toString());
         }
     }
 
