@@ -67,9 +67,9 @@ public final class BackupVerifyCommand extends RingKvTask {
         return 0;
     }
 
-    private static void restore(Backup backup, Progress progress) throws IOException {
+    private void restore(Backup backup, Progress progress) throws IOException {
         Manifest manifest = backup.manifest();
-        Path data = temporaryDirectory();
+        Path data = temporaryDirectory(context().environment());
         // The directory holds the backup's secrets, so it must not outlast an interrupted command.
         Thread cleanup = new Thread(() -> deleteWhileInUse(data));
         Runtime.getRuntime().addShutdownHook(cleanup);
@@ -90,12 +90,15 @@ public final class BackupVerifyCommand extends RingKvTask {
         }
     }
 
-    private static Path temporaryDirectory() {
+    /** Java ignores TMPDIR, and its default is often too small for the data, or in memory. */
+    static Path temporaryDirectory(Map<String, String> environment) {
+        String variable = environment.getOrDefault("TMPDIR", "");
+        Path parent = Path.of(variable.isEmpty() ? System.getProperty("java.io.tmpdir") : variable);
         try {
-            return Files.createTempDirectory("ringkv-verify-");
+            return Files.createTempDirectory(parent, "ringkv-verify-");
         } catch (IOException e) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
-                    .sentence("Cannot create a directory in " + System.getProperty("java.io.tmpdir"))
+                    .sentence("Cannot create a directory in " + parent)
                     .cause(e)
                     .advice("Name a writable directory with TMPDIR")
                     .build();
