@@ -87,7 +87,7 @@ class_data_make() { # distribution, archive
     ! class_data_tried "$1" "$2" || exit 0
     toolchain_say "creating the class data archive for faster startup (once) ..."
     unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS # a collector or an agent in them would prevent the archive
-    unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE
+    unset RINGKV_USER RINGKV_TOKEN RINGKV_TOKEN_FILE RINGKV_TLS_CA RINGKV_TLS_CERT RINGKV_TLS_KEY # `dev` uses neither
     unset RINGKV_ENDPOINTS RINGKV_PROFILE XDG_CONFIG_HOME HOME # nor may the user's profile
     unset RINGKV_IN_TERMINAL RINGKV_OUT_TERMINAL RINGKV_ERR_TERMINAL
     jvm=("$JAVA" -XX:TieredStopAtLevel=1 -Xmx512m "-Dlogback.configurationFile=$1/conf/logback-client.xml"
