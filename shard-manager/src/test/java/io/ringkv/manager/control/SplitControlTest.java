@@ -93,9 +93,11 @@ class SplitControlTest extends LeadingManager {
         edit(1, report -> report.setSessionBytes(0).setRestoring(true));
         pass(1);
         assertThatThrownBy(() -> split(1, true)).hasMessageContaining("being restored");
+        assertThat(status().getShards(0).getRestoring()).isTrue();
 
         edit(1, report -> report.setRestoring(false));
         pass(1);
+        assertThat(status().getShards(0).getRestoring()).isFalse();
         HeartbeatCache.Reception unused = controller.heartbeat(
                 id(2),
                 server(2).heartbeat(++server(2).sequence, 1).toBuilder()

@@ -11,7 +11,9 @@ import io.ringkv.cli.backup.Restore;
 import io.ringkv.cli.backup.Shards;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
+import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
@@ -24,6 +26,7 @@ import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ClusterSettings;
 import io.ringkv.rpc.ManagerGrpc;
 import io.ringkv.rpc.ManagerRecord;
+import io.ringkv.rpc.ShardStatus;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
@@ -59,6 +62,7 @@ import picocli.CommandLine.Option;
 public final class BootstrapCommand extends RingKvTask {
 
     private static final long RETRY_MILLIS = 200;
+    private static final Duration STATUS_WAIT = Duration.ofSeconds(10);
     private static final int CHANNELS_MAX = 8;
 
     @Option(
@@ -139,10 +143,12 @@ public final class BootstrapCommand extends RingKvTask {
             backup = Backup.check(restore, progress);
             if (backup.users().getEnabled()
                     && signIn.isEmpty()
-                    && tls.resolve(context().environment()).isEmpty()) {
+                    && tls.resolve(context().environment())
+                            .flatMap(TlsOptions::certificate)
+                            .isEmpty()) {
                 throw RingKvException.builder(ErrorCode.UNAUTHENTICATED)
                         .sentence("The backup has authentication enabled, so nothing was created")
-                        .advice("Run the command as an admin of the backup, with --user or --token-file")
+                        .advice("Run the command as an admin of the backup, with --user, --token-file or --tls-cert")
                         .build();
             }
             Manifest manifest = backup.manifest();
@@ -175,13 +181,31 @@ public final class BootstrapCommand extends RingKvTask {
         }
     }
 
-    private boolean restore(Backup backup, Optional<Credentials> signIn, Progress progress) {
+    private boolean restore(Backup backup, Optional<Credentials> signIn, Progress progress)
+            throws InterruptedException {
         ClientOptions.Builder options = ClientOptions.builder().endpoints(managers);
         tls.resolve(context().environment()).ifPresent(options::tls);
         signIn.ifPresent(options::credentials);
         // Not the context's client: in a shell, that one belongs to another cluster.
         try (RingKvClient client = RingKvClient.connect(options.build())) {
-            return new Restore(backup, Shards.of(client), timeout, progress).run();
+            boolean restored = new Restore(backup, Shards.of(client), timeout, progress).run();
+            awaitOpenInStatus(client);
+            return restored;
+        }
+    }
+
+    /** The managers learn of open shards by heartbeat, and a {@code status} right after this command must not fail. */
+    private static void awaitOpenInStatus(RingKvClient client) throws InterruptedException {
+        NanoClock clock = NanoClock.system();
+        Deadline deadline = Deadline.after(clock, STATUS_WAIT);
+        try {
+            while (!deadline.isExpired(clock)
+                    && client.blocking().status(ReadOptions.defaults()).getShardsList().stream()
+                            .anyMatch(ShardStatus::getRestoring)) {
+                TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
+            }
+        } catch (RingKvException noStatus) {
+            // The restore is complete all the same.
         }
     }
 

@@ -5,12 +5,19 @@ import io.ringkv.cli.status.ReportedLoss;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks for the damage that a restore of only some data directories does. Pure. */
+/** Checks for an unfinished restore of a backup, and for the damage that a restore of only some data directories does. Pure. */
 final class RestoreChecks {
     private RestoreChecks() {}
 
     static List<DoctorFinding> of(ClusterView view) {
         List<DoctorFinding> found = new ArrayList<>();
+        if (!view.closedShards().isEmpty()) {
+            found.add(DoctorFinding.failure(
+                    "restore",
+                    "closed until a backup is restored: shard " + ClusterChecks.named(view.closedShards()),
+                    "Reads and writes of these shards fail with RESTORING.",
+                    "Wait for ringkv cluster bootstrap --restore. If it was interrupted, run it again."));
+        }
         List<ReportedLoss> losses = ReportedLoss.of(view);
         if (!losses.isEmpty()) {
             found.add(DoctorFinding.failure(

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * Interprets a {@link ClusterStatus} for display: counts, labels instead of ids, and a list of problems. Pure.
  *
  * <p>Ready means: a manager leads, the shards are placed, each has a leader and its full number of healthy replicas, none is
- * known to have replicas that differ without a majority, and no server is missing. Everything else is named in {@link
- * #problems}.
+ * closed for a restore or known to have replicas that differ without a majority, and no server is missing. Everything else is
+ * named in {@link #problems}.
  */
 public final class ClusterView {
     private static final int RANGES_NAMED = 8;
@@ -105,6 +105,14 @@ public final class ClusterView {
 
     public List<ShardStatus> shards() {
         return shards;
+    }
+
+    /** Numbers of the shards that are closed to users until a restore has ended. */
+    public List<String> closedShards() {
+        return shards.stream()
+                .filter(ShardStatus::getRestoring)
+                .map(shard -> Integer.toString(shard.getRecord().getShard()))
+                .toList();
     }
 
     int shardsWithLeader() {
@@ -264,6 +272,7 @@ public final class ClusterView {
                 .map(disagreement -> Integer.toString(disagreement.getShard()))
                 .toList();
         addList(problems, disagreeing, "without a majority of replicas that agree");
+        addList(problems, closedShards(), "closed until ringkv cluster bootstrap --restore has finished");
         addList(problems, leaderless, "without a leader");
         problems.addAll(ShardCauses.summary(this));
         addList(problems, full, "led by a server whose disk is full, so new data is refused");

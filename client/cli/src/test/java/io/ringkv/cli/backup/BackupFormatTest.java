@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.ringkv.cli.CommandRun;
+import io.ringkv.cli.MemoryClient;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -63,6 +65,24 @@ final class BackupFormatTest {
         assertThat(backup.manifest().id())
                 .isEqualTo("57b56b2675c0a81eae50b2270ce6183f80087d616f5777ea68931f18a99bdfaa");
         assertThat(backup.manifest().restoreRevision()).isEqualTo(1001 + (1L << 40));
+    }
+
+    @Test
+    void aRestoreWithAuthenticationNeedsMoreThanTheCa() {
+        AccessRules.Builder rules = AccessRules.newBuilder().setEnabled(true);
+        rules.addUsersBuilder().setName("root");
+        cluster.installUsers(rules.build(), Duration.ZERO);
+        write(directory);
+
+        CommandRun run = CommandRun.of(
+                new MemoryClient(),
+                "cluster",
+                "bootstrap",
+                "--managers=127.0.0.1:1",
+                "--restore=" + directory,
+                "--tls-ca=" + directory.resolve("absent.crt"));
+
+        assertThat(run.err()).contains("UNAUTHENTICATED", "nothing was created");
     }
 
     @Test

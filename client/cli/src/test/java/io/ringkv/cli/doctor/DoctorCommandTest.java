@@ -69,6 +69,19 @@ final class DoctorCommandTest {
     }
 
     @Test
+    void failsWhileAShardIsClosedForARestore() {
+        client.status = with(status -> status.getShardsBuilder(3).setRestoring(true));
+
+        CommandRun doctor = CommandRun.of(client, "doctor");
+        CommandRun status = CommandRun.of(client, "status");
+
+        assertThat(doctor.exitCode()).isEqualTo(8);
+        assertThat(doctor.out()).containsPattern("restore +FAILURE .*shard 4").contains("run it again");
+        assertThat(status.exitCode()).isEqualTo(8);
+        assertThat(status.out()).contains("NOT HEALTHY", "1 shard is closed", "--restore has finished: 4");
+    }
+
+    @Test
     void failsWhileTheManagersAreOlderThanTheServers() {
         client.status = with(status -> status.setManagerBehind(true));
 

@@ -67,6 +67,7 @@ final class ClusterProblems {
         add(
                 "shards whose replicas differ",
                 status.getDisagreementsList().stream().map(each -> Integer.toString(each.getShard())));
+        add("shards closed for a restore", shards(status, ShardStatus::getRestoring));
         add("shards without a leader", shards(status, shard -> shard.getLeader() == 0));
         add(
                 "shards with a replica that is down, missing or behind",

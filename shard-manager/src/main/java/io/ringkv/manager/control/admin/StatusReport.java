@@ -239,7 +239,8 @@ public final class StatusReport {
                     .setTerm(leader.term())
                     .setKeys(leader.report().getKeys())
                     .setDataBytes(leader.report().getDataBytes())
-                    .setRevision(leader.report().getRevision());
+                    .setRevision(leader.report().getRevision())
+                    .setRestoring(leader.report().getRestoring());
             ReplicaReport report = leader.report();
             if (report.getConfigurationCommitted() && !report.getConfigurationTransitional()) {
                 status.addAllCommittedVoters(report.getVotersList())

@@ -25,6 +25,7 @@ final class ClusterProblemsTest {
             fault("full disk: s1", status -> status.getServersBuilder(0).setReadOnly(true)),
             fault("servers down: s1", status -> setState(status, ServerState.SERVER_STATE_DOWN)),
             fault("servers suspect: s1", status -> setState(status, ServerState.SERVER_STATE_SUSPECT)),
+            fault("restore: 7", status -> status.getShardsBuilder(0).setRestoring(true)),
             fault("without a leader: 7", status -> status.getShardsBuilder(0).setLeader(0)),
             fault("missing or behind: 7", status -> status.getShardsBuilder(0).setHealthyReplicas(0)),
             fault(
