@@ -41,6 +41,8 @@ import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The interleavings of two-phase commit, with one shard as the home and one as the participant. */
 class TransactionOperationsTest {
@@ -107,6 +109,19 @@ class TransactionOperationsTest {
 
         assertThat(home.send(id.getSequence(), TXN, txn(prepareId)).code()).isEqualTo(ErrorCode.ABANDONED);
         assertThat(home.fixture.records()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {Long.MIN_VALUE, -1, 0, 1})
+    void decideStoresNoResultOutsideTheWindow(long floor) {
+        DecideOp decide = DecideOp.newBuilder()
+                .setId(id.toBuilder().setSequence(Long.MAX_VALUE))
+                .setFloor(floor)
+                .build();
+        Digest before = home.fixture.state().digest();
+
+        assertThat(home.send(DECIDE, decide).code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+        assertThat(home.fixture.state().digest()).isEqualTo(before);
     }
 
     @Test

@@ -182,8 +182,9 @@ public final class TransactionOperations {
     /** Answers whether a part is committed. If it is not, no late TXN can commit it afterwards. */
     public OperationOutcome resolve(DecideOp operation) {
         TxnId id = operation.getId();
-        if (id.getHome() != changes.meta().shard().value()
-                || id.getSequence() - operation.getFloor() >= ClientSession.WINDOW) {
+        // A negative floor would overflow the next check, and a result outside the window spoils every snapshot.
+        long floor = Math.max(1, operation.getFloor());
+        if (id.getHome() != changes.meta().shard().value() || id.getSequence() - floor >= ClientSession.WINDOW) {
             return OperationOutcome.of(ErrorCode.INVALID_ARGUMENT);
         }
         CommitRecord commit = table.commit(id);
@@ -193,7 +194,7 @@ public final class TransactionOperations {
         SessionTable sessions = changes.state().sessions();
         ClientSession session = sessions.find(id.getSession());
         if (session != null) {
-            session = sessions.use(session, operation.getFloor(), changes.now());
+            session = sessions.use(session, floor, changes.now());
             if (id.getSequence() >= session.floor() && session.result(id.getSequence()) == null) {
                 sessions.store(session, new StoredResult(id.getSequence(), ErrorCode.ABANDONED, 0, 0, 0));
             }
