@@ -124,7 +124,7 @@ final class AccessMatrixIT {
             RENEW ADMIN LeaseOp lease: '0123456789abcdef'
             REVOKE ADMIN LeaseOp lease: '0123456789abcdef'
             LEASES USER LeasesOp
-            LEASES ADMIN LeasesOp leases: '0123456789abcdef'
+            LEASES USER LeasesOp leases: '0123456789abcdef'
             OPEN USER OpenOp client_id: '0123456789abcdef'
             CLOSE USER CloseOp
             RESOLVE USER ResolveOp sequence: 1

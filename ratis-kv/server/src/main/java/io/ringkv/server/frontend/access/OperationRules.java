@@ -14,7 +14,6 @@ import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.LeaseOp;
-import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
@@ -79,9 +78,8 @@ public final class OperationRules {
             case OPERATION_TYPE_GRANT -> null;
             case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE ->
                 lease(message(LeaseOp.class).getLease());
-            // A list leaves out the leases of others.
-            case OPERATION_TYPE_LEASES ->
-                first(message(LeasesOp.class).getLeasesList().stream().map(this::lease));
+            // A list leaves out the leases of others. A lookup by id reveals only the TTL.
+            case OPERATION_TYPE_LEASES -> null;
             case OPERATION_TYPE_SCAN, OPERATION_TYPE_SCAN_AT -> range(body.scan());
             // Ownership keeps a user to its own sessions.
             case OPERATION_TYPE_OPEN, OPERATION_TYPE_CLOSE, OPERATION_TYPE_RESOLVE -> null;

@@ -76,7 +76,7 @@ public final class Ownership {
         return owner != null && (int) (owner.low() >>> Integer.SIZE) == tag;
     }
 
-    /** Whether a user may renew, revoke, see or attach keys to a lease. */
+    /** Whether a user may renew, revoke, list or attach keys to a lease. */
     public static boolean mayUse(Rights rights, ByteString lease) {
         return rights.meets(Requirement.ADMIN)
                 || lease.asReadOnlyByteBuffer().slice().getInt(Integer.BYTES) == AccessChanges.tag(rights.user());

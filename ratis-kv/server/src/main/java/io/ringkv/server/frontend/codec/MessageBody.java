@@ -34,6 +34,7 @@ import io.ringkv.rpc.TxnWrite;
 import io.ringkv.rpc.VersionsOp;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,6 +134,8 @@ public record MessageBody(
         LimitChecks.checkTransaction(0, txn.getPartsCount(), 0);
         List<Integer> shards =
                 txn.getPartsList().stream().map(TxnPart::getShard).toList();
+        // The home sends all unfinished parts of a shard in one COMMIT, whose size is limited.
+        body.require(Set.copyOf(shards).size() == shards.size(), "has two parts on one shard");
         return new MessageBody(
                 txn,
                 tokens(txn.getChecksList(), txn.getWritesList(), body),

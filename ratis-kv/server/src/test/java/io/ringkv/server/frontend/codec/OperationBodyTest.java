@@ -1,12 +1,15 @@
 package io.ringkv.server.frontend.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CloseOp;
@@ -14,15 +17,23 @@ import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.GetOp;
 import io.ringkv.rpc.IncrementOp;
+import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OpenOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.ResolveOp;
 import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.TxnId;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.TxnPart;
+import io.ringkv.rpc.User;
 import io.ringkv.server.frontend.FrontendHarness;
+import io.ringkv.server.frontend.access.OperationRules;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.RepeatedTest;
@@ -129,6 +140,47 @@ class OperationBodyTest {
         ByteString highest = ByteString.copyFrom(new byte[] {(byte) 0xFF, (byte) 0xFF});
 
         assertThat(scan(ScanOp.newBuilder().setPrefix(highest).build()).end()).isNull();
+    }
+
+    @Test
+    void refusesATransactionWithTwoPartsOnOneShard() {
+        TxnOp.Builder txn = TxnOp.newBuilder()
+                .setId(TxnId.getDefaultInstance())
+                .addParts(TxnPart.newBuilder().setShard(2).setPrepareId(1))
+                .addParts(TxnPart.newBuilder().setShard(3).setPrepareId(1));
+        byte[] valid = txn.build().toByteArray();
+        byte[] repeated = txn.addParts(TxnPart.newBuilder().setShard(2).setPrepareId(2))
+                .build()
+                .toByteArray();
+
+        assertThat(read(OperationType.OPERATION_TYPE_TXN, valid, 0).parsed())
+                .extracting(MessageBody::shards)
+                .isEqualTo(List.of(2, 3));
+        assertThatThrownBy(() -> read(OperationType.OPERATION_TYPE_TXN, repeated, 0))
+                .isInstanceOf(RingKvException.class)
+                .hasMessageContaining("two parts on one shard");
+    }
+
+    @Test
+    void anyUserMayLookUpALeaseButOnlyItsOwnerMayRenewOrRevokeIt() {
+        ByteString lease = text("0123456789abcdef");
+        LeaseOp change = LeaseOp.newBuilder().setLease(lease).build();
+
+        assertThat(missingRight(
+                        OperationType.OPERATION_TYPE_LEASES,
+                        LeasesOp.newBuilder().addLeases(lease).build()))
+                .isNull();
+        assertThat(missingRight(OperationType.OPERATION_TYPE_RENEW, change)).isEqualTo("to own the lease");
+        assertThat(missingRight(OperationType.OPERATION_TYPE_REVOKE, change)).isEqualTo("to own the lease");
+    }
+
+    private static @Nullable String missingRight(OperationType type, Message operation) {
+        Policy policy = new Policy(AccessRules.newBuilder()
+                .addUsers(User.newBuilder().setName("ann"))
+                .build());
+        byte[] bytes = operation.toByteArray();
+        return OperationRules.missing(
+                Objects.requireNonNull(policy.rightsOf("ann")), type, new RequestHeader(bytes), read(type, bytes, 0));
     }
 
     private static ScanFields scan(ScanOp op) {
