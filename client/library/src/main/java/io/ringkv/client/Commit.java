@@ -84,6 +84,10 @@ final class Commit {
     private final Piece home;
     private final List<Piece> others;
     private final boolean locksOnly;
+
+    /** Completed by the first of {@link #decide} and {@link #abort}; the other then sends nothing. */
+    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+
     private @Nullable Reservation reservation;
 
     private Commit(
@@ -140,15 +144,25 @@ final class Commit {
         });
     }
 
-    /** Takes shared locks on the keys; empty if that failed. End them with {@link #decide} or {@link #abort}. */
+    /**
+     * Takes shared locks on the keys; empty if that failed. End them with {@link #decide} or {@link #abort}. They also end
+     * by themselves, because a sequence number that stays reserved would block the client's writes to the home.
+     */
     static CompletableFuture<Optional<Commit>> lock(Calls calls, Collection<Bytes> keys, Duration timeout) {
         List<TxnCheck> checks = keys.stream()
                 .map(key -> TxnCheck.newBuilder().setKey(Operations.view(key)).build())
                 .toList();
         return calls.withMap(timeout, map -> {
             Commit commit = new Commit(calls, map, checks, List.of(), timeout, true);
-            return commit.prepare()
-                    .thenApply(prepared -> prepared.failure == null ? Optional.of(commit) : Optional.empty());
+            return commit.prepare().thenApply(prepared -> {
+                if (prepared.failure != null) {
+                    return Optional.empty();
+                }
+                calls.core().track(commit.ended, STEP_TIMEOUT, () -> {
+                    var unused = commit.abort();
+                });
+                return Optional.of(commit);
+            });
         });
     }
 
@@ -201,6 +215,10 @@ final class Commit {
 
     /** Sends the TXN for the prepared parts, and then tells them the decision. */
     CompletableFuture<Outcome> decide() {
+        if (!ended.complete(true)) {
+            return Calls.done(
+                    refused(home, new RingKvException(ErrorCode.TXN_CONFLICT, "The transaction's locks have expired")));
+        }
         Reservation reserved = Objects.requireNonNull(reservation);
         TxnOp.Builder operation = txn().setId(reserved.id());
         others.forEach(piece -> operation.addParts(
@@ -221,7 +239,7 @@ final class Commit {
     /** Aborts a transaction whose TXN has not been sent. Any thread. */
     CompletableFuture<?> abort() {
         Reservation reserved = reservation;
-        if (reserved == null) {
+        if (reserved == null || !ended.complete(true)) {
             return Calls.done(true);
         }
         calls.core().runIfOpen(reserved::release);

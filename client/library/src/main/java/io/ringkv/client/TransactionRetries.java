@@ -103,7 +103,7 @@ final class TransactionRetries {
         locks = null;
         CompletableFuture<Commit.Outcome> attempt = held == null
                 ? transaction.attempt()
-                : isCovered ? held.decide() : held.abort().thenCompose(unlocked -> transaction.attempt());
+                : isCovered ? confirm(held, transaction) : held.abort().thenCompose(unlocked -> transaction.attempt());
         return attempt.thenCompose(outcome -> {
             RingKvException failure = outcome.failure();
             return failure == null
@@ -112,6 +112,12 @@ final class TransactionRetries {
                             .thenCompose(over -> lockIfDue(transaction))
                             .thenApply(ready -> false);
         });
+    }
+
+    /** A slow function always outlasts its locks, but its reads may still be valid. */
+    private static CompletableFuture<Commit.Outcome> confirm(Commit held, Transaction transaction) {
+        return held.decide()
+                .thenCompose(outcome -> outcome.failure() == null ? Calls.done(outcome) : transaction.attempt());
     }
 
     /** Whether to run the function again after it failed: inconsistent reads may have made it fail. */

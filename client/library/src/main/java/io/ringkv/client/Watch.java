@@ -39,6 +39,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     // Only on the event loop.
     private boolean listing;
     private @Nullable CompletableFuture<WatchBatch> pending;
+    private @Nullable WatchBatch undelivered;
     private @Nullable Throwable failure;
 
     private Watch(Calls calls, WatchRequest request, ShardMap map) {
@@ -63,12 +64,13 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
 
     /**
      * Returns the next events as soon as there are some, or an empty batch after about a second. Fails with HISTORY_GONE
-     * after that event, with CLIENT_CLOSED after {@link #close}, and with any error that waiting does not cure.
+     * after that event, with CLIENT_CLOSED after {@link #close}, and with any error that waiting does not cure. If the future
+     * is cancelled or times out, the next call returns its events.
      */
     public CompletableFuture<WatchBatch> next() {
         CompletableFuture<WatchBatch> batch = new ClientFuture<>();
         calls.onLoop(batch, () -> {
-            if (pending != null) {
+            if (pending != null && !pending.isDone()) {
                 batch.completeExceptionally(new IllegalStateException("the previous batch has not arrived yet"));
                 return;
             }
@@ -100,6 +102,10 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
 
     /** Hands over what has arrived, and sends the requests that are due. */
     private void advance() {
+        if (pending != null && undelivered != null && !closed) {
+            deliver();
+            return;
+        }
         if (failure != null) {
             end(failure);
             return;
@@ -147,6 +153,12 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
             return;
         }
         pending = null;
+        WatchBatch due = undelivered == null ? takeBatch() : undelivered;
+        // The ranges have moved past these events, so they must be kept if the consumer has given up the future.
+        undelivered = batch.complete(due) ? null : due;
+    }
+
+    private WatchBatch takeBatch() {
         List<WatchEvent> due = new ArrayList<>();
         Map<TokenRange, Long> revisions = new HashMap<>();
         ranges.forEach(range -> range.handOver(due, revisions));
@@ -162,7 +174,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
             due.add(new WatchEvent.Synced());
         }
         Optional<WatchCursor> cursor = listing ? Optional.empty() : Optional.of(new WatchCursor(cluster, revisions));
-        batch.complete(new WatchBatch(due, cursor, ranges.stream().allMatch(WatchedRange::isConnected)));
+        return new WatchBatch(due, cursor, ranges.stream().allMatch(WatchedRange::isConnected));
     }
 
     private void end(Throwable reason) {
@@ -180,14 +192,19 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         private Iterator<WatchEvent> batch = Collections.emptyIterator();
         private boolean gone;
 
+        /** Outlasts an interrupted wait, so that its events are not lost. */
+        private @Nullable CompletableFuture<WatchBatch> requested;
+
         @Override
         public boolean hasNext() {
             while (!batch.hasNext() && !gone && !closed) {
                 CallbackThreads.checkMayBlock();
                 try {
-                    batch = BlockingRingKvClient.await(Watch.this.next(), ErrorCode.UNAVAILABLE)
+                    requested = requested == null ? Watch.this.next() : requested;
+                    batch = BlockingRingKvClient.await(requested, ErrorCode.UNAVAILABLE)
                             .events()
                             .iterator();
+                    requested = null;
                 } catch (RingKvException e) {
                     if (!closed) {
                         throw e;

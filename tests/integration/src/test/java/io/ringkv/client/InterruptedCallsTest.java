@@ -1,0 +1,210 @@
+package io.ringkv.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.ringkv.client.fake.FakeCluster;
+import io.ringkv.client.fake.Reaction;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.rpc.Change;
+import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.Entry;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Watches and shared locks that their caller or their shard gives up. One fake server has scripted replies. */
+final class InterruptedCallsTest {
+    private static final Bytes KEY = Bytes.utf8("key");
+    private static final Duration PATIENT = Duration.ofSeconds(30);
+    private static final WriteOptions WRITE = WriteOptions.defaults().withTimeout(PATIENT);
+
+    private final FakeCluster fake = FakeCluster.start(1, 1);
+    private final RingKvClient client = fake.connect();
+    private final Calls calls = (Calls) ShardCalls.of(client);
+
+    /** Each revision above the floor is a put of the key. */
+    private volatile long revision = 5;
+
+    private volatile long floor = 5;
+
+    /** The revision in the last page of changes. */
+    private volatile long served;
+
+    @BeforeEach
+    void start() {
+        fake.server(1).script(request -> switch (request.getType()) {
+            case OPERATION_TYPE_RETAIN, OPERATION_TYPE_PREPARE, OPERATION_TYPE_ABORT ->
+                Reaction.answer(Reply.newBuilder().setRevision(revision));
+            case OPERATION_TYPE_TXN -> Reaction.answer(Reply.newBuilder().setCode(ErrorCode.ABANDONED.number()));
+            case OPERATION_TYPE_CHANGES -> changes(request);
+            default -> Reaction.SERVE;
+        });
+        client.put(KEY, KEY, WRITE).join();
+    }
+
+    @AfterEach
+    void stop() {
+        client.close();
+        fake.close();
+    }
+
+    private Reaction changes(Request request) {
+        long after;
+        try {
+            after = ChangesOp.parseFrom(request.getBody()).getAfterRevision();
+        } catch (InvalidProtocolBufferException e) {
+            throw new AssertionError(e);
+        }
+        long last = revision;
+        if (after < floor) {
+            return Reaction.answer(
+                    Reply.newBuilder().setCode(ErrorCode.HISTORY_GONE.number()).setRevision(floor));
+        }
+        ChangesResult.Builder page = ChangesResult.newBuilder();
+        for (long next = after + 1; next <= last; next++) {
+            page.addChanges(Change.newBuilder()
+                    .setEntry(Entry.newBuilder()
+                            .setKey(ByteString.copyFrom(KEY.toByteArray()))
+                            .setModRevision(next)));
+        }
+        served = last;
+        Reply reply = Reply.newBuilder()
+                .setRevision(last)
+                .setBody(page.build().toByteString())
+                .build();
+        return new Reaction(false, true, false, last == after ? 50 : 0, reply);
+    }
+
+    private Watch watch() {
+        return client.watch(WatchRequest.key(KEY).withTimeout(PATIENT)).join();
+    }
+
+    private static long revisionOf(WatchEvent event) {
+        return ((WatchEvent.Put) event).entry().modRevision();
+    }
+
+    private List<Request> sent(OperationType type) {
+        return fake.server(1).requests().stream()
+                .filter(request -> request.getType() == type)
+                .toList();
+    }
+
+    @Test
+    void theEventsOfACancelledBatchComeWithTheNext() {
+        try (Watch watch = watch()) {
+            Awaiting.until("a cancelled batch", () -> watch.next().cancel(false));
+            revision = 6;
+            Awaiting.until("the change", () -> served == 6);
+            revision = 7;
+
+            assertThat(revisionOf(watch.iterator().next())).isEqualTo(6);
+            assertThat(revisionOf(watch.iterator().next())).isEqualTo(7);
+        }
+    }
+
+    @Test
+    void anInterruptedIteratorLosesNoEvent() {
+        try (Watch watch = watch()) {
+            Iterator<WatchEvent> events = watch.iterator();
+            Thread.currentThread().interrupt();
+            assertThatThrownBy(events::hasNext).isInstanceOf(RingKvException.class);
+            assertThat(Thread.interrupted()).isTrue();
+            revision = 6;
+
+            assertThat(revisionOf(events.next())).isEqualTo(6);
+        }
+    }
+
+    @Test
+    void aCacheIsEmptiedAndWatchedAgainAfterItsHistoryIsGone() {
+        ClientCache cache = new ClientCache(
+                CacheOptions.watched(KEY),
+                new SimpleMeterRegistry(),
+                calls.core().loop().clock(),
+                () -> true);
+        new CacheWatcher(calls, cache, KEY).start();
+        Awaiting.until("a hit", () -> revisionOfHit(cache) == 5);
+
+        floor = 9;
+        revision = 9;
+        Awaiting.until("a new watch", () -> served == 9);
+        assertThat(revisionOfHit(cache)).isNotEqualTo(5);
+        Awaiting.until("a hit under the new watch", () -> revisionOfHit(cache) == 9);
+
+        revision = 10;
+        Awaiting.until("a hit after the next change", () -> revisionOfHit(cache) == 10);
+    }
+
+    /** The mod revision that a stale get returns without a round trip; 0 if it needs one. */
+    private long revisionOfHit(ClientCache cache) {
+        AtomicBoolean isRead = new AtomicBoolean();
+        GetResult result = cache.get(KEY, Consistency.STALE, (level, cached) -> {
+                    isRead.set(true);
+                    long now = revision;
+                    return Calls.done(new GetResult(
+                            Optional.of(new KeyValue(KEY, KEY, 1, now, 1)),
+                            new ReadFreshness(new ShardId(1), level, now, OptionalLong.empty())));
+                })
+                .join();
+        return isRead.get() ? 0 : result.entry().orElseThrow().modRevision();
+    }
+
+    @Test
+    void sharedLocksThatNobodyEndsGiveUpTheirSequenceNumber() {
+        List<Commit> locks = new ArrayList<>();
+        Awaiting.until(
+                "the locks",
+                () -> Commit.lock(calls, List.of(KEY), PATIENT)
+                        .join()
+                        .map(locks::add)
+                        .isPresent());
+        Awaiting.until(
+                "their end", () -> !sent(OperationType.OPERATION_TYPE_ABORT).isEmpty());
+        fake.server(1).resetCounts();
+
+        client.put(KEY, KEY, WRITE).join();
+
+        Request put = sent(OperationType.OPERATION_TYPE_PUT).get(0);
+        assertThat(put.getFloor()).isEqualTo(put.getSequence());
+        assertThat(locks.get(0).decide().join().isRetryable()).isTrue();
+        assertThat(sent(OperationType.OPERATION_TYPE_TXN)).isEmpty();
+    }
+
+    @Test
+    void aReadOnlyTransactionThatOutlastsItsLocksCommitsIfItsReadsAreValid() {
+        AtomicInteger runs = new AtomicInteger();
+
+        int last = client.blocking()
+                .transact(
+                        transaction -> {
+                            transaction.get(KEY);
+                            transaction.get("absent");
+                            if (runs.incrementAndGet() <= 3) {
+                                client.put(KEY, KEY, WRITE).join();
+                            }
+                            return runs.get();
+                        },
+                        WRITE);
+
+        assertThat(last).isEqualTo(4);
+    }
+}
