@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import java.util.function.Supplier;
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 /** The steps from which transactions, watches and leases are composed. Their futures complete on the event loop. */
 final class Calls implements ShardCalls {
     static final Duration DEFAULT_TIMEOUT = Duration.ofMillis(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS);
+
+    private static final long SPLIT_PAUSE_MILLIS = 100;
 
     private final ClientCore core;
     private final @Nullable ClientCache cache;
@@ -129,6 +132,17 @@ final class Calls implements ShardCalls {
                 awaitMap(known, wanted);
             }
         });
+    }
+
+    /** Runs a step that is safe to repeat, and runs it again while a split has changed the ranges that it goes by. */
+    <T> CompletableFuture<T> acrossSplits(Duration timeout, Supplier<CompletableFuture<T>> step) {
+        return acrossSplits(nanos() + timeout.toNanos(), step);
+    }
+
+    private <T> CompletableFuture<T> acrossSplits(long deadlineNanos, Supplier<CompletableFuture<T>> step) {
+        return step.get().exceptionallyCompose(failure -> codeOf(failure) == ErrorCode.RANGE_CHANGED && deadlineNanos - nanos() > 0
+                ? pause(SPLIT_PAUSE_MILLIS).thenCompose(over -> acrossSplits(deadlineNanos, step))
+                : CompletableFuture.failedFuture(failure));
     }
 
     /** Completes after a random pause of half to all of this time, or fails when the client is closed. */

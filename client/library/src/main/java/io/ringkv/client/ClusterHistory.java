@@ -60,14 +60,14 @@ public final class ClusterHistory {
                                         .filter(entry -> entry.modRevision() <= revision)
                                         .isPresent()
                         ? Calls.done(now.entry())
-                        : calls.succeed(
+                        : calls.acrossSplits(timeout, () -> calls.succeed(
                                 OperationType.OPERATION_TYPE_SCAN_AT,
                                 scan,
                                 Operations.token(key),
                                 timeout,
                                 (reply, shard) -> ScanResult.parseFrom(reply.getBody()).getEntriesList().stream()
                                         .findFirst()
-                                        .map(Replies::keyValue)));
+                                        .map(Replies::keyValue))));
     }
 
     /** Returns up to {@code limit} of a key's retained changes, newest first. */
@@ -102,12 +102,12 @@ public final class ClusterHistory {
                 .setKey(Operations.view(key))
                 .setBeforeRevision(before)
                 .build();
-        return calls.succeed(
+        return calls.acrossSplits(timeout, () -> calls.succeed(
                         OperationType.OPERATION_TYPE_VERSIONS,
                         versions,
                         Operations.token(key),
                         timeout,
-                        (reply, shard) -> VersionsResult.parseFrom(reply.getBody()))
+                        (reply, shard) -> VersionsResult.parseFrom(reply.getBody())))
                 .thenCompose(page -> {
                     page.getChangesList().stream()
                             .limit(limit - found.size())
@@ -138,7 +138,7 @@ public final class ClusterHistory {
         }
         RetainOp.Builder retain = RetainOp.newBuilder()
                 .setSettings(HistorySettings.newBuilder().setAlways(always).setKeepMillis(keep.toMillis()));
-        return calls.withMap(
+        return calls.acrossSplits(timeout, () -> calls.withMap(
                         timeout,
                         map -> Calls.all(map.shards().stream()
                                 .map(shard -> calls.succeed(
@@ -148,7 +148,7 @@ public final class ClusterHistory {
                                         shard.range().endInclusive(),
                                         timeout,
                                         (reply, record) -> reply))
-                                .toList()))
+                                .toList())))
                 .thenAccept(replies -> {});
     }
 }

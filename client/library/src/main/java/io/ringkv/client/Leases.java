@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import io.ringkv.common.wire.ShardMapMessages;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
@@ -102,22 +103,23 @@ public final class Leases {
 
     /** Looks up a lease; empty if it has ended. */
     public CompletableFuture<Optional<LeaseStatus>> find(LeaseId id) {
-        return read(LeasesOp.newBuilder().addLeases(id.toBytes()).build(), id.token())
+        return calls.acrossSplits(Calls.DEFAULT_TIMEOUT, () -> read(LeasesOp.newBuilder().addLeases(id.toBytes()).build(), id.token()))
                 .thenApply(page -> statuses(page).findFirst());
     }
 
     /** Lists all leases, shard by shard. */
     public CompletableFuture<List<LeaseStatus>> list() {
-        return calls.withMap(
+        return calls.acrossSplits(Calls.DEFAULT_TIMEOUT, () -> calls.withMap(
                         requestTimeout,
                         map -> Calls.all(map.shards().stream()
                                 .map(shard -> list(shard, ByteString.EMPTY, new ArrayList<>()))
-                                .toList()))
+                                .toList())))
                 .thenApply(shards -> shards.stream().flatMap(List::stream).toList());
     }
 
     private CompletableFuture<List<LeaseStatus>> list(ShardRecord shard, ByteString after, List<LeaseStatus> found) {
-        return read(LeasesOp.newBuilder().setAfter(after).build(), shard.range().endInclusive())
+        LeasesOp operation = LeasesOp.newBuilder().setAfter(after).setRange(ShardMapMessages.toMessage(shard.range())).build();
+return read(operation, shard.range().endInclusive())
                 .thenCompose(page -> {
                     statuses(page).forEach(found::add);
                     return page.getNext().isEmpty() ? Calls.done(found) : list(shard, page.getNext(), found);

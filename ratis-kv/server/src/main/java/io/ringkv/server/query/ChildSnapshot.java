@@ -57,7 +57,7 @@ public final class ChildSnapshot {
                 parent,
                 new byte[] {InternalKey.DATA},
                 view -> (key, record) -> child.inherit(key, record, view::record),
-                Byte.MAX_VALUE);
+                InternalKey.LAST_KIND);
         SnapshotWriter.writeNew(meta, POSITION, sessions.freeze(), records, file);
         return Objects.equals(child.split(), handover(parent, meta.shard()));
     }
@@ -85,15 +85,16 @@ public final class ChildSnapshot {
 
         @Override
         public boolean next() {
-            while (!slice.hasNext() && next.length > 0 && next[0] <= lastKind) {
+            while (!slice.hasNext() && next[0] <= lastKind) {
                 byte[] from = next;
                 Function<ShardView, SplitQueries.Slice> query =
                         view -> SplitQueries.slice(view, from, selection.apply(view));
-                // Only a bucket must be read together with its saved copy.
-                SplitQueries.Slice read =
-                        from[0] == InternalKey.IDEMPOTENCY ? parent.query(query) : parent.queryUnchanging(query);
-                slice = read.records().iterator();
-                next = read.next();
+                // A cursor may miss a record that is rewritten meanwhile, and a bucket must be read with its saved copy.
+boolean isRewritten = from[0] == InternalKey.META || from[0] == InternalKey.IDEMPOTENCY;
+SplitQueries.Slice read = isRewritten ? parent.query(query) : parent.queryUnchanging(query);
+slice = read.records().iterator();
+// For the same reason, each kind is read from its start and not from the first key that this slice saw.
+next = read.next().length > 0 && read.next()[0] == from[0] ? read.next() : new byte[] {(byte) (from[0] + 1)};
             }
             boolean moves = slice.hasNext();
             current = moves ? slice.next() : current;

@@ -1,5 +1,6 @@
 package io.ringkv.server.query;
 
+import io.ringkv.common.wire.ShardMapMessages;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.TxnMessages;
@@ -84,6 +85,9 @@ public final class ExpiryQueries {
 
     /** Looks up or lists leases. Only the shard that owns a lease may report it as absent. */
     public static QueryResult leases(ShardView view, LeasesOp operation, long now, Predicate<ByteString> isListed) {
+if (operation.hasRange() && !view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
+return HistoryQueries.rangeChanged(view);
+}
         LeasesResult.Builder page = LeasesResult.newBuilder();
         for (ByteString id : operation.getLeasesList()) {
             if (!view.meta().range().contains(TxnMessages.tokenOf(id))) {

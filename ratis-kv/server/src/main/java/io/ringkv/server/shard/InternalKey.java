@@ -40,6 +40,9 @@ public final class InternalKey {
     /** Kind of leases. */
     public static final byte LEASE = 9;
 
+    /** The highest of the kinds above. */
+    public static final byte LAST_KIND = LEASE;
+
     /** Bytes before the user key of a data key in keyspace 0. */
     public static final int DATA_PREFIX_BYTES = 2;
 

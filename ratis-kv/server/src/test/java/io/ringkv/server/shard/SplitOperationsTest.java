@@ -14,6 +14,12 @@ import static io.ringkv.server.log.LogOperationType.TRIM;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.rpc.LeasesOp;
+import io.ringkv.server.query.ChildSnapshot;
+import java.util.Set;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
@@ -239,6 +245,31 @@ class SplitOperationsTest {
         assertThat(parent.summary().counts())
                 .as("a lease, three index entries and a bucket")
                 .isEqualTo(new ShardState.InternalCounts(5, 0, 3, 1));
+    }
+
+    @Test
+    void theCopyHasTheRecordsThatTheParentRewritesMeanwhile(@TempDir Path directory) throws IOException {
+        fill();
+        parent.send(SPLIT_BEGIN, prepareSplit());
+        ChildState child = new ChildState(parent.meta(), parent.summary().control().getSplit(), 1);
+        Path quiet = directory.resolve("quiet");
+        Path busy = directory.resolve("busy");
+
+        assertThat(ChildSnapshot.write(new CopiedParent(parent, Set.of()), child, 2, quiet)).isTrue();
+        assertThat(ChildSnapshot.write(new CopiedParent(parent, Set.of(InternalKey.META, InternalKey.IDEMPOTENCY)), child, 2, busy)).isTrue();
+
+        assertThat(busy).hasSameBinaryContentAs(quiet);
+    }
+
+    @Test
+    void aListOfLeasesIsRefusedIfTheShardHasGivenSomeAway() {
+        fill();
+        LeasesOp all = LeasesOp.newBuilder().setRange(Level2Shard.RING).build();
+        assertThat(ExpiryQueries.leases(parent, all, 0, id -> true).code()).isEqualTo(ErrorCode.OK);
+
+        parent.send(SPLIT_BEGIN, prepareSplit());
+
+        assertThat(ExpiryQueries.leases(parent, all, 0, id -> true).code()).isEqualTo(ErrorCode.RANGE_CHANGED);
     }
 
     private RestoreMarkOp.Builder mark(TokenRange published, long rangeEpoch) {
