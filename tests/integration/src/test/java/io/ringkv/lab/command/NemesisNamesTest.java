@@ -44,7 +44,7 @@ final class NemesisNamesTest {
     /** Trying the lab on a cluster that matters must not lose data. */
     @Test
     void onARunningClusterOnlyWhatCanBeUndoneIsDoneUnlessItIsDispensable() {
-        assertThat(run("churn,wipe,disk-error,corrupt,power")).isEqualTo(ExitCode.SAFETY.value());
+        assertThat(run("split,churn,wipe,disk-error,corrupt,power")).isEqualTo(ExitCode.SAFETY.value());
         assertThat(said.toString(StandardCharsets.UTF_8)).contains("pass --yes to allow this");
 
         assertThat(run("kill,wipe")).isEqualTo(ExitCode.UNAVAILABLE.value());

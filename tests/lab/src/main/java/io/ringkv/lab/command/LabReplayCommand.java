@@ -80,7 +80,7 @@ public final class LabReplayCommand extends RingKvTask {
             throw new RingKvException(
                     ErrorCode.SAFETY_REFUSED,
                     destructive + " may destroy data or remove servers of the cluster in " + document.cluster()
-                            + "; pass --yes to allow this");
+                            + ", or add shards for good; pass --yes to allow this");
         }
         return document.at(ClusterDirectory.read(Path.of(document.cluster())).endpoints());
     }

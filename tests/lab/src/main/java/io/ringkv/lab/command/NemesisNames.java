@@ -46,7 +46,7 @@ final class NemesisNames {
         if (!destructive.isEmpty()) {
             named.removeAll(destructive);
             String said = list(destructive)
-                    + " may destroy data or remove servers of a running cluster; pass --yes to allow this";
+                    + " may destroy data or remove servers of a running cluster, or add shards for good; pass --yes to allow this";
             if (named.isEmpty()) {
                 throw new RingKvException(ErrorCode.SAFETY_REFUSED, said);
             }

@@ -14,6 +14,7 @@ final class FaultActions {
     private final BooleanSupplier ended;
     private final Rejoin rejoin;
     private int newServers;
+    private int splits;
 
     /**
      * @param nextServer number of the first server that joins
@@ -49,6 +50,7 @@ final class FaultActions {
                 fault.variant().equals("join")
                         ? new JoinAndRemove(cluster, members, newServers++, ended)
                         : new CommandFault(cluster, joined("crash", ids), joined("kill", ids), joined("start", ids));
+            case SPLIT -> new ShardSplit(members, fault.choice(), splits++, ended);
             case LATE -> new LateInstructions(cluster, members, ids.get(0), fault, ended);
             case WIPE -> new Wipe(cluster, rejoin, ids.get(0));
             case STARVE -> starve(fault, ids);

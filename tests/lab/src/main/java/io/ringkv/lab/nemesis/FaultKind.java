@@ -50,6 +50,10 @@ public enum FaultKind {
             null,
             "leaders",
             "shards"),
+    /** The ring changes. */
+    SPLIT(
+            "split a shard, at most " + ShardSplit.PER_RUN + " times in a run; shards are never merged",
+            EnumSet.of(Target.ALL_SERVERS)),
     /** Servers come and go. */
     CHURN(
             "add a server, then drain and remove it; or keep a server down until its replicas are "
@@ -171,12 +175,12 @@ public enum FaultKind {
         return Optional.ofNullable(need);
     }
 
-    /** Whether undoing it restores the cluster: no data is lost, and no member has joined or left. */
+    /** Whether undoing it restores the cluster: no data is lost, no member has joined or left, and no shard is new. */
     public boolean isReversible() {
         return switch (this) {
             case KILL, STOP, PAUSE, PARTITION, SLOW, LOSSY, RESTART, MOVE, STARVE, DISK_FULL, SLOW_DISK, CLOCK, LATE ->
                 true;
-            case CHURN, WIPE, DISK_ERROR, CORRUPT, POWER -> false;
+            case SPLIT, CHURN, WIPE, DISK_ERROR, CORRUPT, POWER -> false;
         };
     }
 

@@ -91,7 +91,7 @@ public final class FaultSchedule {
             case MOVE, STARVE, DISK_FULL -> 3_000 + random.nextLong(7_000);
             case CHURN -> 11_000 + random.nextLong(7_000);
             case RESTART, LATE -> 5_000;
-            case WIPE, CORRUPT -> 1_000;
+            case WIPE, CORRUPT, SPLIT -> 1_000;
         };
     }
 

@@ -182,6 +182,17 @@ final class Members {
                 .map(server -> server.getServer().getServerId());
     }
 
+    /** The shards; empty if the status is unavailable or a split is running, which a request for another would join. */
+    List<ShardStatus> shards() {
+        ClusterStatus status = status();
+        return status == null || runsSplit(status) ? List.of() : status.getShardsList();
+    }
+
+    private static boolean runsSplit(ClusterStatus status) {
+        return status.getOperationsList().stream()
+                .anyMatch(operation -> operation.getKind().equals("SPLIT"));
+    }
+
     /** The running operations; empty if the status is unavailable. */
     List<OperationStatus> operations() {
         ClusterStatus status = status();
@@ -241,6 +252,8 @@ final class Members {
                         + wanted + " healthy replicas";
             }
         }
-        return null;
+        boolean isSplitting =
+                runsSplit(status) || status.getShardsList().stream().anyMatch(ShardStatus::getHoldsSplitHalf);
+        return isSplitting ? "a split has not ended" : null;
     }
 }

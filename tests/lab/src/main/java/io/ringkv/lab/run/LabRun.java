@@ -138,6 +138,9 @@ public final class LabRun {
                 heal();
             }
         }
+        // Shards may have split.
+        ShardMap latest = clients.get(0).blocking().shardMap();
+        map = latest.isComplete() ? latest : map;
         listener.say("comparing replicas");
         ConvergenceWait convergence = new ConvergenceWait(
                 clients.get(0), ConvergenceWait.Clock.of(recorder), replicas, space, recoveryTimeout);

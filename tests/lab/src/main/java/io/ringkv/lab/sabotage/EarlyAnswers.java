@@ -3,14 +3,11 @@ package io.ringkv.lab.sabotage;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.server.engine.EngineStats;
-import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.main.ServerParts;
-import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.EntryOutcome;
@@ -55,7 +52,11 @@ final class EarlyAnswers implements ServerParts {
         }
     }
 
-    private record Replica(ShardReplica real) implements ShardReplica {
+    private static final class Replica extends ForwardingReplica {
+        Replica(ShardReplica real) {
+            super(real);
+        }
+
         @Override
         public CompletionStage<EntryOutcome> submit(byte[] entry) {
             CompletionStage<EntryOutcome> committed = real.submit(entry);
@@ -86,66 +87,6 @@ final class EarlyAnswers implements ServerParts {
             } catch (EntryFormatException e) {
                 return null;
             }
-        }
-
-        @Override
-        public ShardId shard() {
-            return real.shard();
-        }
-
-        @Override
-        public int incarnation() {
-            return real.incarnation();
-        }
-
-        @Override
-        public GroupId group() {
-            return real.group();
-        }
-
-        @Override
-        public DivisionView division() {
-            return real.division();
-        }
-
-        @Override
-        public boolean serving() {
-            return real.serving();
-        }
-
-        @Override
-        public long leaderlessMillis() {
-            return real.leaderlessMillis();
-        }
-
-        @Override
-        public long termIfRunning() {
-            return real.termIfRunning();
-        }
-
-        @Override
-        public void stepDown(String reason) {
-            real.stepDown(reason);
-        }
-
-        @Override
-        public ShardReader reader() {
-            return real.reader();
-        }
-
-        @Override
-        public EngineStats stats() {
-            return real.stats();
-        }
-
-        @Override
-        public long shardTimeMillis() {
-            return real.shardTimeMillis();
-        }
-
-        @Override
-        public void whenApplied(long index, Runnable action, Runnable closed) {
-            real.whenApplied(index, action, closed);
         }
     }
 }

@@ -355,6 +355,49 @@ public enum Sabotage {
             return snapshots(engine -> SnapshotEdit.onWriting(engine, SnapshotEdit.Contents::withoutParts));
         }
     },
+    /** A split does not wait for transactions. */
+    SPLIT_WITH_PARTS("a shard splits although transactions are prepared on it", runs(BANK, "split", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return EntryRule.readingServer(WrongSplits::withoutDraining);
+        }
+    },
+    /** A child without its parent's data. */
+    EMPTY_CHILD("the child of a split is created as an empty shard", runs(SET, "split", 10)) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongSplits.withEmptyChild();
+        }
+    },
+    /** The first replicas of a child differ. */
+    OVERTAKEN_COPY(
+            "one server's copy for a child lacks keys that a purge has deleted meanwhile", runs(SET, "split", 10)) {
+        @Override
+        public ServerParts server(String label) {
+            return label.equals("s2") ? ForwardingReader.server(WrongSplits::withOvertakenCopy) : ServerParts.STANDARD;
+        }
+    },
+    /** Revisions go back. */
+    CHILD_FROM_ZERO("the child of a split counts its revisions from 0", runs(LOCK, "split", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingEngines.server(WrongSplits::withChildFromZero);
+        }
+    },
+    /** Scans miss a child. */
+    SCAN_WITHOUT_EPOCH("a shard that has split answers a scan that was planned before", runs(SCAN, "split", 30)) {
+        @Override
+        public ServerParts server(String label) {
+            return WrongSplits.withoutEpochCheck();
+        }
+    },
+    /** Watches miss a child's first changes. */
+    RANGE_ONLY_AT_START("a shard checks the range of a watch only when it starts", runs(WATCH, "split", 60)) {
+        @Override
+        public ServerParts server(String label) {
+            return ForwardingReader.server(WrongSplits::withoutRangeCheckOfPages);
+        }
+    },
     /** Late instructions change voters. */
     NO_FENCE("a leader changes its voters on an instruction whose operation was undone", moves("late")) {
         @Override

@@ -77,6 +77,28 @@ final class SnapshotEdit {
             return this;
         }
 
+        /** Counts revisions from 0 again, without the history of the former ones. */
+        Contents fromRevisionZero() {
+            Map<byte[], byte[]> kept = new TreeMap<>(records);
+            kept.keySet().removeIf(key -> key[0] == InternalKey.HISTORY || key[0] == InternalKey.META);
+            var unused = exchange(kept);
+            ShardMeta meta = Objects.requireNonNull(state.meta());
+            state.setMeta(new ShardMeta(
+                    meta.shard(),
+                    meta.lineage(),
+                    meta.incarnation(),
+                    meta.range(),
+                    meta.rangeEpoch(),
+                    meta.replicaEpoch(),
+                    meta.currentOperation(),
+                    0,
+                    meta.shardTimeMillis(),
+                    meta.level(),
+                    meta.frozen(),
+                    0));
+            return this;
+        }
+
         /** Has these records instead of its own, which are returned. */
         private Map<byte[], byte[]> exchange(Map<byte[], byte[]> others) {
             Map<byte[], byte[]> own = new TreeMap<>(Arrays::compareUnsigned);
