@@ -1,6 +1,5 @@
 package io.ringkv.client;
 
-import java.util.function.Supplier;
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
@@ -24,6 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** The steps from which transactions, watches and leases are composed. Their futures complete on the event loop. */
@@ -140,9 +140,11 @@ final class Calls implements ShardCalls {
     }
 
     private <T> CompletableFuture<T> acrossSplits(long deadlineNanos, Supplier<CompletableFuture<T>> step) {
-        return step.get().exceptionallyCompose(failure -> codeOf(failure) == ErrorCode.RANGE_CHANGED && deadlineNanos - nanos() > 0
-                ? pause(SPLIT_PAUSE_MILLIS).thenCompose(over -> acrossSplits(deadlineNanos, step))
-                : CompletableFuture.failedFuture(failure));
+        return step.get()
+                .exceptionallyCompose(
+                        failure -> codeOf(failure) == ErrorCode.RANGE_CHANGED && deadlineNanos - nanos() > 0
+                                ? pause(SPLIT_PAUSE_MILLIS).thenCompose(over -> acrossSplits(deadlineNanos, step))
+                                : CompletableFuture.failedFuture(failure));
     }
 
     /** Completes after a random pause of half to all of this time, or fails when the client is closed. */

@@ -60,14 +60,17 @@ public final class ClusterHistory {
                                         .filter(entry -> entry.modRevision() <= revision)
                                         .isPresent()
                         ? Calls.done(now.entry())
-                        : calls.acrossSplits(timeout, () -> calls.succeed(
-                                OperationType.OPERATION_TYPE_SCAN_AT,
-                                scan,
-                                Operations.token(key),
+                        : calls.acrossSplits(
                                 timeout,
-                                (reply, shard) -> ScanResult.parseFrom(reply.getBody()).getEntriesList().stream()
-                                        .findFirst()
-                                        .map(Replies::keyValue))));
+                                () -> calls.succeed(
+                                        OperationType.OPERATION_TYPE_SCAN_AT,
+                                        scan,
+                                        Operations.token(key),
+                                        timeout,
+                                        (reply, shard) ->
+                                                ScanResult.parseFrom(reply.getBody()).getEntriesList().stream()
+                                                        .findFirst()
+                                                        .map(Replies::keyValue))));
     }
 
     /** Returns up to {@code limit} of a key's retained changes, newest first. */
@@ -102,12 +105,14 @@ public final class ClusterHistory {
                 .setKey(Operations.view(key))
                 .setBeforeRevision(before)
                 .build();
-        return calls.acrossSplits(timeout, () -> calls.succeed(
-                        OperationType.OPERATION_TYPE_VERSIONS,
-                        versions,
-                        Operations.token(key),
+        return calls.acrossSplits(
                         timeout,
-                        (reply, shard) -> VersionsResult.parseFrom(reply.getBody())))
+                        () -> calls.succeed(
+                                OperationType.OPERATION_TYPE_VERSIONS,
+                                versions,
+                                Operations.token(key),
+                                timeout,
+                                (reply, shard) -> VersionsResult.parseFrom(reply.getBody())))
                 .thenCompose(page -> {
                     page.getChangesList().stream()
                             .limit(limit - found.size())
@@ -138,17 +143,19 @@ public final class ClusterHistory {
         }
         RetainOp.Builder retain = RetainOp.newBuilder()
                 .setSettings(HistorySettings.newBuilder().setAlways(always).setKeepMillis(keep.toMillis()));
-        return calls.acrossSplits(timeout, () -> calls.withMap(
+        return calls.acrossSplits(
                         timeout,
-                        map -> Calls.all(map.shards().stream()
-                                .map(shard -> calls.succeed(
-                                        OperationType.OPERATION_TYPE_RETAIN,
-                                        retain.setRange(ShardMapMessages.toMessage(shard.range()))
-                                                .build(),
-                                        shard.range().endInclusive(),
-                                        timeout,
-                                        (reply, record) -> reply))
-                                .toList())))
+                        () -> calls.withMap(
+                                timeout,
+                                map -> Calls.all(map.shards().stream()
+                                        .map(shard -> calls.succeed(
+                                                OperationType.OPERATION_TYPE_RETAIN,
+                                                retain.setRange(ShardMapMessages.toMessage(shard.range()))
+                                                        .build(),
+                                                shard.range().endInclusive(),
+                                                timeout,
+                                                (reply, record) -> reply))
+                                        .toList())))
                 .thenAccept(replies -> {});
     }
 }

@@ -1,6 +1,5 @@
 package io.ringkv.client;
 
-import io.ringkv.common.wire.ShardMapMessages;
 import com.google.protobuf.ByteString;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
@@ -8,6 +7,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.GetOp;
 import io.ringkv.rpc.GrantOp;
@@ -103,27 +103,33 @@ public final class Leases {
 
     /** Looks up a lease; empty if it has ended. */
     public CompletableFuture<Optional<LeaseStatus>> find(LeaseId id) {
-        return calls.acrossSplits(Calls.DEFAULT_TIMEOUT, () -> read(LeasesOp.newBuilder().addLeases(id.toBytes()).build(), id.token()))
+        return calls.acrossSplits(
+                        Calls.DEFAULT_TIMEOUT,
+                        () -> read(LeasesOp.newBuilder().addLeases(id.toBytes()).build(), id.token()))
                 .thenApply(page -> statuses(page).findFirst());
     }
 
     /** Lists all leases, shard by shard. */
     public CompletableFuture<List<LeaseStatus>> list() {
-        return calls.acrossSplits(Calls.DEFAULT_TIMEOUT, () -> calls.withMap(
-                        requestTimeout,
-                        map -> Calls.all(map.shards().stream()
-                                .map(shard -> list(shard, ByteString.EMPTY, new ArrayList<>()))
-                                .toList())))
+        return calls.acrossSplits(
+                        Calls.DEFAULT_TIMEOUT,
+                        () -> calls.withMap(
+                                requestTimeout,
+                                map -> Calls.all(map.shards().stream()
+                                        .map(shard -> list(shard, ByteString.EMPTY, new ArrayList<>()))
+                                        .toList())))
                 .thenApply(shards -> shards.stream().flatMap(List::stream).toList());
     }
 
     private CompletableFuture<List<LeaseStatus>> list(ShardRecord shard, ByteString after, List<LeaseStatus> found) {
-        LeasesOp operation = LeasesOp.newBuilder().setAfter(after).setRange(ShardMapMessages.toMessage(shard.range())).build();
-return read(operation, shard.range().endInclusive())
-                .thenCompose(page -> {
-                    statuses(page).forEach(found::add);
-                    return page.getNext().isEmpty() ? Calls.done(found) : list(shard, page.getNext(), found);
-                });
+        LeasesOp operation = LeasesOp.newBuilder()
+                .setAfter(after)
+                .setRange(ShardMapMessages.toMessage(shard.range()))
+                .build();
+        return read(operation, shard.range().endInclusive()).thenCompose(page -> {
+            statuses(page).forEach(found::add);
+            return page.getNext().isEmpty() ? Calls.done(found) : list(shard, page.getNext(), found);
+        });
     }
 
     private CompletableFuture<LeasesResult> read(LeasesOp operation, Token token) {

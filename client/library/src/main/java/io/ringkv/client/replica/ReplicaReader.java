@@ -151,7 +151,7 @@ public final class ReplicaReader {
                         .setId(1)
                         .setShard(shard.id().value())
                         .setIncarnation(shard.incarnation())
-.setRangeEpoch(shard.rangeEpoch())
+                        .setRangeEpoch(shard.rangeEpoch())
                         .setType(type)
                         .setBody(body.toByteString())
                         .setConsistency(consistency)

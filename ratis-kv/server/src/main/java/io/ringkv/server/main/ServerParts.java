@@ -6,6 +6,7 @@ import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.server.replica.instruction.DiskSteps;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -22,6 +23,11 @@ public interface ServerParts {
     /** Creates the engines that apply the log. */
     default ShardEngines engines(ReplicaEngines.Services services) {
         return new ReplicaEngines(services);
+    }
+
+    /** Is told of each durable step of creating or deleting a replica. */
+    default DiskSteps diskSteps() {
+        return DiskSteps.UNWATCHED;
     }
 
     /** Wraps the barrier that linearizable client reads wait for. */

@@ -303,7 +303,8 @@ public final class ServerProcess implements AutoCloseable {
                         (reason, cause) -> fail(
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
                         tls.raft()),
-                meters));
+                meters,
+                parts.diskSteps()));
     }
 
     private void startUpkeep() {

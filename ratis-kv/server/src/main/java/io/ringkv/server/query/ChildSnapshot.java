@@ -89,12 +89,15 @@ public final class ChildSnapshot {
                 byte[] from = next;
                 Function<ShardView, SplitQueries.Slice> query =
                         view -> SplitQueries.slice(view, from, selection.apply(view));
-                // A cursor may miss a record that is rewritten meanwhile, and a bucket must be read with its saved copy.
-boolean isRewritten = from[0] == InternalKey.META || from[0] == InternalKey.IDEMPOTENCY;
-SplitQueries.Slice read = isRewritten ? parent.query(query) : parent.queryUnchanging(query);
-slice = read.records().iterator();
-// For the same reason, each kind is read from its start and not from the first key that this slice saw.
-next = read.next().length > 0 && read.next()[0] == from[0] ? read.next() : new byte[] {(byte) (from[0] + 1)};
+                // A cursor may miss a record that is rewritten meanwhile, and a bucket must be read with its saved
+                // copy.
+                boolean isRewritten = from[0] == InternalKey.META || from[0] == InternalKey.IDEMPOTENCY;
+                SplitQueries.Slice read = isRewritten ? parent.query(query) : parent.queryUnchanging(query);
+                slice = read.records().iterator();
+                // For the same reason, each kind is read from its start and not from the first key that this slice saw.
+                next = read.next().length > 0 && read.next()[0] == from[0]
+                        ? read.next()
+                        : new byte[] {(byte) (from[0] + 1)};
             }
             boolean moves = slice.hasNext();
             current = moves ? slice.next() : current;

@@ -1,8 +1,8 @@
 package io.ringkv.server.query;
 
-import io.ringkv.common.wire.ShardMapMessages;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.LeasesResult;
@@ -16,8 +16,8 @@ import io.ringkv.server.shard.split.SplitOperations;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Answers LEASES, and finds the keys that a leader should expire. */
@@ -85,9 +85,9 @@ public final class ExpiryQueries {
 
     /** Looks up or lists leases. Only the shard that owns a lease may report it as absent. */
     public static QueryResult leases(ShardView view, LeasesOp operation, long now, Predicate<ByteString> isListed) {
-if (operation.hasRange() && !view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
-return HistoryQueries.rangeChanged(view);
-}
+        if (operation.hasRange() && !view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
+            return HistoryQueries.rangeChanged(view);
+        }
         LeasesResult.Builder page = LeasesResult.newBuilder();
         for (ByteString id : operation.getLeasesList()) {
             if (!view.meta().range().contains(TxnMessages.tokenOf(id))) {

@@ -175,7 +175,8 @@ public final class RatisReplicaHost implements ReplicaHost {
         return start(config, meters, DiskSteps.UNWATCHED);
     }
 
-    static RatisReplicaHost start(ReplicaHostConfig config, MeterRegistry meters, DiskSteps steps) {
+    /** The same, with a listener for the steps on disk. */
+    public static RatisReplicaHost start(ReplicaHostConfig config, MeterRegistry meters, DiskSteps steps) {
         ReplicaPaths paths = new ReplicaPaths(config.dataDirectory());
         try {
             paths.make();

@@ -6,6 +6,7 @@ import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.StoredRecord;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -17,18 +18,33 @@ import org.jspecify.annotations.Nullable;
  * @param rewritten the kinds of record that a query misses unless it is isolated from applying
  */
 record CopiedParent(ShardView shard, Set<Byte> rewritten) implements ShardReader {
-    @Override public <T> T query(Function<ShardView, T> query) { return query.apply(shard); }
+    @Override
+    public <T> T query(Function<ShardView, T> query) {
+        return query.apply(shard);
+    }
 
     @Override
     public <T> T queryUnchanging(Function<ShardView, T> query) {
         return query.apply(new ShardView() {
-            @Override public ShardMeta meta() { return shard.meta(); }
+            @Override
+            public ShardMeta meta() {
+                return shard.meta();
+            }
 
-            @Override public ShardSummary summary() { return shard.summary(); }
+            @Override
+            public ShardSummary summary() {
+                return shard.summary();
+            }
 
-            @Override public byte @Nullable [] record(byte[] key) { return shard.record(key); }
+            @Override
+            public byte @Nullable [] record(byte[] key) {
+                return shard.record(key);
+            }
 
-            @Override public StoreCursor cursor(byte[] from) { return new Missing(shard.cursor(from), rewritten); }
+            @Override
+            public StoreCursor cursor(byte[] from) {
+                return new Missing(shard.cursor(from), rewritten);
+            }
         });
     }
 
@@ -36,29 +52,61 @@ record CopiedParent(ShardView shard, Set<Byte> rewritten) implements ShardReader
         @Override
         public boolean next() {
             while (all.next()) {
-                if (!kinds.contains(all.key()[0])) { return true; }
+                if (!kinds.contains(all.key()[0])) {
+                    return true;
+                }
             }
             return false;
         }
 
-        @Override public byte[] key() { return all.key(); }
+        @Override
+        public byte[] key() {
+            return all.key();
+        }
 
-        @Override public byte[] record() { return all.record(); }
+        @Override
+        public byte[] record() {
+            return all.record();
+        }
     }
 
-    @Override public ShardMeta meta() { return shard.meta(); }
+    @Override
+    public ShardMeta meta() {
+        return shard.meta();
+    }
 
-    @Override public ShardSummary summary() { return shard.summary(); }
+    @Override
+    public ShardSummary summary() {
+        return shard.summary();
+    }
 
-    @Override public StoredRecord get(byte[] key) { throw new UnsupportedOperationException(); }
+    @Override
+    public StoredRecord get(byte[] key) {
+        throw new UnsupportedOperationException();
+    }
 
-    @Override public List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) { throw new UnsupportedOperationException(); }
+    @Override
+    public List<@Nullable StoredRecord> multiGet(List<byte[]> keys, long byteLimit) {
+        throw new UnsupportedOperationException();
+    }
 
-    @Override public List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) { throw new UnsupportedOperationException(); }
+    @Override
+    public List<@Nullable StoredRecord> multiGetFromHeap(List<byte[]> keys, long byteLimit) {
+        throw new UnsupportedOperationException();
+    }
 
-    @Override public ScanPage scan(ScanRange range) { throw new UnsupportedOperationException(); }
+    @Override
+    public ScanPage scan(ScanRange range) {
+        throw new UnsupportedOperationException();
+    }
 
-    @Override public ClientId sessionOwner(long session) { throw new UnsupportedOperationException(); }
+    @Override
+    public ClientId sessionOwner(long session) {
+        throw new UnsupportedOperationException();
+    }
 
-    @Override public long appliedIndex() { throw new UnsupportedOperationException(); }
+    @Override
+    public long appliedIndex() {
+        throw new UnsupportedOperationException();
+    }
 }

@@ -14,12 +14,6 @@ import static io.ringkv.server.log.LogOperationType.TRIM;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.rpc.LeasesOp;
-import io.ringkv.server.query.ChildSnapshot;
-import java.util.Set;
-import java.io.IOException;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
@@ -33,6 +27,7 @@ import io.ringkv.rpc.EndSplit;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.IdempotentOp;
+import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.SplitShard;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.server.log.ByteReader;
@@ -42,15 +37,20 @@ import io.ringkv.server.proto.PurgeOp;
 import io.ringkv.server.proto.RestoreMarkOp;
 import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
+import io.ringkv.server.query.ChildSnapshot;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.SplitQueries;
 import io.ringkv.server.shard.split.ChildState;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class SplitOperationsTest {
     private static final long MINUTE = 60_000;
@@ -251,12 +251,16 @@ class SplitOperationsTest {
     void theCopyHasTheRecordsThatTheParentRewritesMeanwhile(@TempDir Path directory) throws IOException {
         fill();
         parent.send(SPLIT_BEGIN, prepareSplit());
-        ChildState child = new ChildState(parent.meta(), parent.summary().control().getSplit(), 1);
+        ChildState child =
+                new ChildState(parent.meta(), parent.summary().control().getSplit(), 1);
         Path quiet = directory.resolve("quiet");
         Path busy = directory.resolve("busy");
 
-        assertThat(ChildSnapshot.write(new CopiedParent(parent, Set.of()), child, 2, quiet)).isTrue();
-        assertThat(ChildSnapshot.write(new CopiedParent(parent, Set.of(InternalKey.META, InternalKey.IDEMPOTENCY)), child, 2, busy)).isTrue();
+        assertThat(ChildSnapshot.write(new CopiedParent(parent, Set.of()), child, 2, quiet))
+                .isTrue();
+        assertThat(ChildSnapshot.write(
+                        new CopiedParent(parent, Set.of(InternalKey.META, InternalKey.IDEMPOTENCY)), child, 2, busy))
+                .isTrue();
 
         assertThat(busy).hasSameBinaryContentAs(quiet);
     }

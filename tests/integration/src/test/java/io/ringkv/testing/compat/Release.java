@@ -1,6 +1,7 @@
 package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.ringkv.common.SourceTree;
 import java.io.IOException;
@@ -14,6 +15,8 @@ import java.util.zip.ZipInputStream;
 
 /** The directory of fixtures of one release. */
 record Release(Path directory) {
+    private static final int COMMIT_MISSING = 3;
+
     /** For {@code @MethodSource}. */
     static final String ALL = "io.ringkv.testing.compat.Release#all";
 
@@ -62,6 +65,25 @@ record Release(Path directory) {
     /** The first release, the only one whose data is at feature level 1. */
     static Release first() {
         return new Release(SourceTree.path("tests/integration/src/test/resources/compat/5765dad"));
+    }
+
+    /** Builds it from the repository's history, unless {@code -Dringkv.release} names a distribution. */
+    Path distribution(Path root) throws IOException, InterruptedException {
+        String given = System.getProperty("ringkv.release");
+        if (given != null) {
+            return Path.of(given);
+        }
+        Path out = root.resolve("release.out");
+        Path err = root.resolve("release.err");
+        Process build = new ProcessBuilder(
+                        SourceTree.path("scripts/compat/build-release").toString(), toString())
+                .redirectOutput(out.toFile())
+                .redirectError(err.toFile())
+                .start();
+        int exitCode = build.waitFor();
+        assumeFalse(exitCode == COMMIT_MISSING, () -> Commands.read(err));
+        assertThat(exitCode).as(Commands.read(err)).isZero();
+        return Path.of(Commands.read(out).strip());
     }
 
     /** Fails with the lines of a baseline that this build no longer has. Additions are compatible. */

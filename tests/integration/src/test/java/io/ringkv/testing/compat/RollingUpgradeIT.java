@@ -1,14 +1,12 @@
 package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.FeatureLevel;
-import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.run.FaultInjector;
 import io.ringkv.lab.run.LabRun;
@@ -22,7 +20,6 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ShardStatus;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.lab.check.Verdict;
-import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -49,7 +46,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("system")
 final class RollingUpgradeIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final int COMMIT_MISSING = 3;
     private static final Path NEW = Path.of(Objects.requireNonNull(System.getenv("RINGKV_HOME"), "RINGKV_HOME"));
 
     private final long startedNanos = System.nanoTime();
@@ -78,7 +74,7 @@ final class RollingUpgradeIT {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void upgradesTheFirstReleaseUnderLoadWithoutAFailedCall() throws Exception {
-        Path old = firstRelease();
+        Path old = Release.first().distribution(root);
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
             cluster.start(name, old);
         }
@@ -112,26 +108,6 @@ final class RollingUpgradeIT {
         assertThat(result.figures().succeeded()).isPositive();
 
         theFirstReleaseIsOnlyAClientNow(old, killedManager);
-    }
-
-    private Path firstRelease() throws IOException, InterruptedException {
-        String given = System.getProperty("ringkv.release");
-        if (given != null) {
-            return Path.of(given);
-        }
-        Path out = root.resolve("release.out");
-        Path err = root.resolve("release.err");
-        Process build = new ProcessBuilder(
-                        SourceTree.path("scripts/compat/build-release").toString(),
-                        Release.first().toString())
-                .redirectOutput(out.toFile())
-                .redirectError(err.toFile())
-                .start();
-        int exitCode = build.waitFor();
-        assumeFalse(exitCode == COMMIT_MISSING, () -> Commands.read(err));
-        assertThat(exitCode).as(Commands.read(err)).isZero();
-        say("built the first release");
-        return Path.of(Commands.read(out).strip());
     }
 
     private FutureTask<RunResult> startLoad() throws Exception {

@@ -2,6 +2,8 @@ package io.ringkv.testing.ring;
 
 import io.grpc.stub.StreamObserver;
 import io.ringkv.process.rpc.Listener;
+import io.ringkv.rpc.AttendReply;
+import io.ringkv.rpc.AttendRequest;
 import io.ringkv.rpc.CoordinationGrpc;
 import io.ringkv.rpc.HeartbeatReply;
 import io.ringkv.rpc.HeartbeatRequest;
@@ -25,14 +27,16 @@ final class GateKeeper extends CoordinationGrpc.CoordinationImplBase implements 
     private static final long DEADLINE_MILLIS = 1_000;
 
     private final Gate gate;
+    private final boolean passesAttend;
     private final HostPort manager;
     private final ChannelCache channels;
     private final Listener listener;
     private final PortForward client;
     private final PortForward raft;
 
-    GateKeeper(Gate gate, int basePort, EventLoops loops) {
+    GateKeeper(Gate gate, int basePort, EventLoops loops, boolean passesAttend) {
         this.gate = gate;
+        this.passesAttend = passesAttend;
         this.manager = new HostPort(REAL, basePort + 1);
         this.channels = new ChannelCache(loops, 2);
         this.listener = Listener.listen("gate", ADVERTISED, basePort + 1, MESSAGE_BYTES_MAX, loops);
@@ -56,6 +60,15 @@ final class GateKeeper extends CoordinationGrpc.CoordinationImplBase implements 
                 Unary.<HeartbeatRequest, HeartbeatReply>call(stub()::heartbeat, gate.onItsWay(request))
                         .thenApply(answer -> gate.onItsWay(request.getServerId(), answer)),
                 reply);
+    }
+
+    @Override
+    public void attend(AttendRequest request, StreamObserver<AttendReply> reply) {
+        if (passesAttend) {
+            Unary.answer(Unary.call(stub()::attend, request), reply);
+        } else {
+            super.attend(request, reply);
+        }
     }
 
     private CoordinationGrpc.CoordinationStub stub() {

@@ -87,7 +87,7 @@ final class ReplicaAudit {
                         + ", mapped: " + isMapped);
     }
 
-    private static String groupOf(ShardRecord record) {
+    static String groupOf(ShardRecord record) {
         java.nio.ByteBuffer bytes = record.getGroupId().asReadOnlyByteBuffer();
         return new UUID(bytes.getLong(), bytes.getLong()).toString();
     }

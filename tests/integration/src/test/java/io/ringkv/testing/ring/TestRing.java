@@ -80,7 +80,7 @@ final class TestRing implements AutoCloseable {
 
     private void startAll() {
         for (int number = 1; number <= MANAGERS; number++) {
-            keepers.add(new GateKeeper(gate, ports.managerPort(number), loops));
+            keepers.add(new GateKeeper(gate, ports.managerPort(number), loops, shape.managersAttend()));
             start("m" + number);
         }
         await("the cluster to exist", this::bootstrap);
