@@ -173,14 +173,15 @@ final class Commands {
                                 new LeaseListCommand())),
                 LazyCommand.group(
                         "backup", "Create and verify consistent backups.", () -> List.of(new BackupCreateCommand())),
-                LazyCommand.group(
-                        "shard",
-                        "List the shards, or split one.",
-                        () -> List.of(new ShardListCommand(), new ShardSplitCommand())),
+                LazyCommand.group("shard", "List the shards, or split one.", Commands::shardCommands),
                 LazyCommand.group(
                         "recover",
                         "Recover shards that have permanently lost their majority, and acknowledge data loss.",
                         () -> List.of(
                                 new RecoverPlanCommand(), new RecoverApplyCommand(), new AcknowledgeLossCommand())));
+    }
+
+    private static List<Object> shardCommands() {
+        return List.of(new ShardListCommand(), new ShardSplitCommand());
     }
 }
