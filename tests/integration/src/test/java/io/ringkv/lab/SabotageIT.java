@@ -22,7 +22,7 @@ final class SabotageIT {
             value = Sabotage.class,
             names = {"NO_SESSION_TABLE", "CAS_WITHOUT_REVISION", "HALF_BATCH", "SKIPPED_PAGE"})
     void isSeen(Sabotage sabotage) throws Exception {
-        assertViolated(new SabotagedRun(sabotage).quietly(Duration.ofSeconds(3), 1));
+        assertViolated(new SabotagedRun(sabotage).quietly(Duration.ofMinutes(2), 3_000, 1));
     }
 
     /** The workloads provoke these interleavings, which need transactions over several shards. */
@@ -39,7 +39,7 @@ final class SabotageIT {
             })
     void isProvoked(Sabotage sabotage) throws Exception {
         assertViolated(new SabotagedRun(sabotage)
-                .quietly(Duration.ofSeconds(sabotage.run().seconds()), 3));
+                .quietly(Duration.ofSeconds(sabotage.run().seconds()), 1_000_000, 3));
     }
 
     private static void assertViolated(RunResult result) {

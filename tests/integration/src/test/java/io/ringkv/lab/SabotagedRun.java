@@ -23,8 +23,8 @@ final class SabotagedRun {
         this.sabotage = sabotage;
     }
 
-    /** Reads and writes while nothing is done to a cluster of one server. */
-    RunResult quietly(Duration time, int shards) throws InterruptedException {
+    /** Reads and writes while nothing is done to a cluster of one server, until either limit is reached. */
+    RunResult quietly(Duration time, int operationsMax, int shards) throws InterruptedException {
         EmbeddedClusterOptions options =
                 EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(shards);
         for (Map.Entry<String, String> setting : sabotage.settings().entrySet()) {
@@ -32,7 +32,7 @@ final class SabotagedRun {
         }
         StandardRun run = sabotage.run();
         LoadOptions load = new LoadOptions(8, 2, run.rate(), Duration.ofSeconds(5), 1);
-        RunPlan plan = new RunPlan(run.workload(), load, time, run.keys(), sabotage.toString(), 1_000_000);
+        RunPlan plan = new RunPlan(run.workload(), load, time, run.keys(), sabotage.toString(), operationsMax);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                 options, config -> ServerProcess.start(config, sabotage.server(config.label())))) {
             return new LabRun(cluster.endpoints(), plan, FaultInjector.none(), new SilentListener(), sabotage::client)
