@@ -14,6 +14,7 @@ load_settings() {
       SERVERS) s_servers=$value ;;
       MANAGERS) s_managers=$value ;;
       SHARDS) s_shards=$value ;;
+      AUTO_SPLIT) s_auto_split=$value ;;
       REPLICATION_FACTOR) s_replication_factor=$value ;;
       PER_JVM) s_per_jvm=$value ;;
       STANDBYS) s_standbys=$value ;;
@@ -28,7 +29,7 @@ load_settings() {
   if [ -z "${s_base_port:-}" ] || [ -z "${s_servers:-}" ] || [ -z "${s_managers:-}" ]; then
     fail "$settings is damaged: it must name BASE_PORT, SERVERS and MANAGERS"
   fi
-  s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-} s_secure=${s_secure:-no}
+  s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-} s_secure=${s_secure:-no} s_auto_split=${s_auto_split:-}
   s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no} s_instructions=${s_instructions:-no}
   default_timeout
 }
@@ -88,7 +89,7 @@ default_per_jvm() {
 
 first_settings() {
   s_base_port=${base_port:-7400} s_servers=${servers:-3} s_managers=${managers:-3}
-  s_shards=$shards s_replication_factor=$replication_factor s_standbys=${standbys:-0}
+  s_shards=$shards s_auto_split=$auto_split s_replication_factor=$replication_factor s_standbys=${standbys:-0}
   s_per_jvm=${per_jvm:-$(default_per_jvm)}
   s_network='' s_secure=$secure s_disks=$disks s_clocks=$clocks s_syncs=$syncs s_instructions=$instructions
   default_timeout
@@ -106,8 +107,8 @@ first_settings() {
   [ "$clocks" = no ] || clocks_usable || fail "--clocks is not possible here"
   [ "$syncs" = no ] || syncs_usable || fail "--syncs is not possible here"
   [ "$networks" = no ] || claim_network
-  printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\nINSTRUCTIONS=%s\nSECURE=%s\n' \
-    "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" "$s_instructions" "$s_secure" >"$settings.new"
+  printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\nINSTRUCTIONS=%s\nSECURE=%s\nAUTO_SPLIT=%s\n' \
+    "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" "$s_instructions" "$s_secure" "$s_auto_split" >"$settings.new"
   mv "$settings.new" "$settings"
 }
 

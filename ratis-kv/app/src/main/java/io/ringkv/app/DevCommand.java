@@ -55,7 +55,7 @@ public final class DevCommand extends RingKvTask {
             names = "--shards",
             paramLabel = "N",
             defaultValue = "0",
-            description = "Number of shards. Default: two per server.")
+            description = "Number of shards to start with. Default: as for ringkv cluster bootstrap.")
     private int shards;
 
     @Option(names = "--data", paramLabel = "DIR", description = "Keep the data in this directory.")
@@ -77,8 +77,10 @@ public final class DevCommand extends RingKvTask {
                     .advice("Name a writable directory with --data or TMPDIR")
                     .build();
         }
-        EmbeddedClusterOptions options =
-                EmbeddedClusterOptions.ofServers(servers).withManagers(managers).withShards(shards);
+        EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(servers)
+                .withManagers(managers)
+                .withShards(shards)
+                .withAutoSplit(true);
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(data == null ? options : options.withDirectory(data.toAbsolutePath()))) {
             ClientOptions.Builder client = ClientOptions.builder().endpoints(cluster.endpoints());

@@ -4,6 +4,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.manager.operation.SplitPolicy;
+import io.ringkv.manager.placement.initial.ShardCount;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.rpc.BootstrapRequest;
@@ -40,7 +42,14 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
             ClusterSettings settings = ClusterSettings.of(
                             given.getExpectedServers(), given.getShards(), given.getReplicationFactor())
                     .withRestore(given.getBackupId(), given.getRestoreRevision())
-                    .withAutoSplit(given.hasAutoSplit() ? given.getAutoSplit() : null);
+                    .withAutoSplit(given.hasAutoSplit() ? given.getAutoSplit() : request.getAdaptiveDefaults());
+            if (given.getShards() == 0 && request.getAdaptiveDefaults()) {
+                // A restored shard far above the split size would not be split automatically.
+                long forData = Math.min(
+                        ClusterSettings.MAX_FIRST_SHARDS, request.getRestoreBytes() / SplitPolicy.INITIAL.bytes() + 1);
+                int forServers = ShardCount.forServers(settings.expectedServers(), settings.replicationFactor());
+                settings = settings.withMinimumShards((int) Math.max(forServers, forData));
+            }
             return new BootstrapSpec(addresses, settings, given);
         } catch (IllegalArgumentException e) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The requested cluster settings are not valid", e);
@@ -81,15 +90,13 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
         }
         if (differs(given.getExpectedServers(), settled.expectedServers())
                 || differs(given.getShards(), settled.shards())
-                || (given.hasAutoSplit() && given.getAutoSplit() != settled.startsWithAutoSplit())
+                || (given.hasAutoSplit() && given.getAutoSplit() != settled.autoSplit())
                 || differs(given.getReplicationFactor(), settled.replicationFactor())) {
             throw exists(
                     bootstrapRecord,
-                    settled.expectedServers() + " expected servers, " + settled.shards()
-                            + " shards and replication factor " + settled.replicationFactor()
-                            + (given.hasAutoSplit()
-                                    ? ", auto-split " + (settled.startsWithAutoSplit() ? "on" : "off")
-                                    : ""));
+                    settled.expectedServers() + " expected servers, " + settled.describeShards()
+                            + " and replication factor " + settled.replicationFactor()
+                            + (given.hasAutoSplit() ? ", auto-split " + (settled.autoSplit() ? "on" : "off") : ""));
         }
     }
 

@@ -9,6 +9,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.manager.membership.roster.ManagerRoster;
 import io.ringkv.manager.operation.Operations;
 import io.ringkv.manager.proto.ManagerSnapshot;
+import io.ringkv.manager.proto.StoredFounding;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.History;
@@ -48,7 +49,11 @@ public final class SnapshotCodec {
 
     /** The bytes of a snapshot. */
     public static byte[] encode(StateSnapshot snapshot) {
-        byte[] body = toMessage(snapshot).toByteArray();
+        return encode(toMessage(snapshot));
+    }
+
+    private static byte[] encode(ManagerSnapshot snapshot) {
+        byte[] body = snapshot.toByteArray();
         ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + body.length + Integer.BYTES)
                 .put(MAGIC)
                 .putInt(FORMAT)
@@ -84,8 +89,33 @@ public final class SnapshotCodec {
 
     /** The digest that managers compare: 16 bytes of the SHA-256 of the state's snapshot at term 0 and index 0. */
     public static ByteString digest(ClusterState state) {
-        byte[] hash = Sha256.of(encode(new StateSnapshot(0, 0, state)));
+        byte[] hash = Sha256.of(encode(comparable(toMessage(new StateSnapshot(0, 0, state)))));
         return ByteString.copyFrom(hash, 0, DIGEST_BYTES);
+    }
+
+    /**
+     * Leaves out the settings that only guide the initial placement. They are logged at level 1, so a manager that ran the
+     * first release has dropped them from its snapshots.
+     */
+    private static ManagerSnapshot comparable(ManagerSnapshot snapshot) {
+        ManagerSnapshot.Builder message = snapshot.toBuilder();
+        if (message.hasFounding()) {
+            clearGuidance(message.getFoundingBuilder());
+        }
+        for (int i = 0; i < message.getHistoryCount(); i++) {
+            if (message.getHistory(i).hasClusterCreated()) {
+                clearGuidance(
+                        message.getHistoryBuilder(i).getClusterCreatedBuilder().getFoundingBuilder());
+            }
+        }
+        if (message.hasBase()) {
+            message.setBase(comparable(message.getBase()));
+        }
+        return message.build();
+    }
+
+    private static void clearGuidance(StoredFounding.Builder founding) {
+        founding.getSettingsBuilder().clearAutoSplit().clearShardsIsMinimum();
     }
 
     private static byte[] body(byte[] bytes) {

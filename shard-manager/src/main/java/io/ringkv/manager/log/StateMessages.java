@@ -28,11 +28,12 @@ public final class StateMessages {
     /** The message of settings, complete. */
     public static io.ringkv.rpc.ClusterSettings toMessage(ClusterSettings settings) {
         io.ringkv.rpc.ClusterSettings.Builder message = io.ringkv.rpc.ClusterSettings.newBuilder();
-        if (settings.autoSplit() != null) {
-            message.setAutoSplit(settings.autoSplit());
+        if (settings.autoSplit()) {
+            message.setAutoSplit(true);
         }
         return message.setExpectedServers(settings.expectedServers())
                 .setShards(settings.shards())
+                .setShardsIsMinimum(settings.shardsIsMinimum())
                 .setReplicationFactor(settings.replicationFactor())
                 .setBackupId(settings.backupId())
                 .setRestoreRevision(settings.restoreRevision())
@@ -51,7 +52,8 @@ public final class StateMessages {
                 message.getReplicationFactor(),
                 message.getBackupId(),
                 message.getRestoreRevision(),
-                message.hasAutoSplit() ? message.getAutoSplit() : null);
+                message.getAutoSplit(),
+                message.getShardsIsMinimum());
     }
 
     /**

@@ -6,9 +6,6 @@ package io.ringkv.manager.operation;
  * @param bytes a larger shard is split
  */
 public record SplitPolicy(boolean isOn, long bytes) {
-    /** Whether a new cluster turns automatic splitting on, unless its bootstrap says otherwise. */
-    public static final boolean IS_ON_IN_NEW_CLUSTERS = false;
-
     /** The feature level from which shards can be split. */
     public static final int FIRST_LEVEL = 2;
 

@@ -1,8 +1,6 @@
 package io.ringkv.manager.state;
 
 import io.ringkv.common.limit.Limits;
-import io.ringkv.manager.operation.SplitPolicy;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The settings given when a cluster is created.
@@ -13,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param replicationFactor voters per shard; even numbers are allowed and gain nothing
  * @param backupId the backup that the cluster was created to restore; empty if there is none
  * @param restoreRevision the revision at which the shards start, closed for that restore; 0 if there is none
- * @param autoSplit whether the cluster starts with automatic splitting; null for the default
+ * @param autoSplit whether the cluster starts with automatic splitting
+ * @param shardsIsMinimum whether the initial placement may make more shards, for the cores of the servers
  */
 public record ClusterSettings(
         int expectedServers,
@@ -21,7 +20,8 @@ public record ClusterSettings(
         int replicationFactor,
         String backupId,
         long restoreRevision,
-        @Nullable Boolean autoSplit) {
+        boolean autoSplit,
+        boolean shardsIsMinimum) {
 
     /** Most servers a cluster may have, those that were removed not counted. */
     public static final int MAX_SERVERS = 4_096;
@@ -49,16 +49,33 @@ public record ClusterSettings(
 
     /** The settings of a cluster that starts empty. */
     public ClusterSettings(int expectedServers, int shards, int replicationFactor) {
-        this(expectedServers, shards, replicationFactor, "", 0, null);
+        this(expectedServers, shards, replicationFactor, "", 0, false, false);
     }
 
     public ClusterSettings withRestore(String newBackupId, long newRestoreRevision) {
         return new ClusterSettings(
-                expectedServers, shards, replicationFactor, newBackupId, newRestoreRevision, autoSplit);
+                expectedServers,
+                shards,
+                replicationFactor,
+                newBackupId,
+                newRestoreRevision,
+                autoSplit,
+                shardsIsMinimum);
     }
 
-    public ClusterSettings withAutoSplit(@Nullable Boolean newAutoSplit) {
-        return new ClusterSettings(expectedServers, shards, replicationFactor, backupId, restoreRevision, newAutoSplit);
+    public ClusterSettings withAutoSplit(boolean newAutoSplit) {
+        return new ClusterSettings(
+                expectedServers, shards, replicationFactor, backupId, restoreRevision, newAutoSplit, shardsIsMinimum);
+    }
+
+    public ClusterSettings withMinimumShards(int minimum) {
+        return new ClusterSettings(
+                expectedServers, minimum, replicationFactor, backupId, restoreRevision, autoSplit, true);
+    }
+
+    /** The number of shards, for a message. */
+    public String describeShards() {
+        return (shardsIsMinimum ? "at least " : "") + shards + " shards";
     }
 
     private static void check(String name, int value, int most) {
@@ -80,9 +97,5 @@ public record ClusterSettings(
                 expectedServers,
                 shards == 0 ? SHARDS_PER_SERVER * expectedServers : shards,
                 replicationFactor == 0 ? Math.min(USUAL_REPLICATION_FACTOR, expectedServers) : replicationFactor);
-    }
-
-    public boolean startsWithAutoSplit() {
-        return autoSplit == null ? SplitPolicy.IS_ON_IN_NEW_CLUSTERS : autoSplit;
     }
 }

@@ -34,7 +34,6 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** What the leading manager makes of scripted reports about sizes, load and handovers. Three servers, two shards. */
@@ -46,7 +45,7 @@ class SplitControlTest extends LeadingManager {
 
     @Test
     void logsNothingAboutSplitsAtLevelOne() {
-        start(1, null);
+        start(1, true);
         int entries = log.entries.size();
 
         assertThatThrownBy(() -> split(1, false)).hasMessageContaining("feature level 2");
@@ -185,7 +184,7 @@ class SplitControlTest extends LeadingManager {
                 .isEqualTo(3);
     }
 
-    private void start(int level, @Nullable Boolean autoSplit) {
+    private void start(int level, boolean autoSplit) {
         BootstrapRecord record = Clusters.bootstrapRecord(3, 2, 3);
         lead(new BootstrapRecord(
                 record.cluster(),

@@ -78,7 +78,11 @@ public final class BootstrapCommand extends RingKvTask {
             description = "Place the shards once this many servers have joined. Default: ${DEFAULT-VALUE}.")
     private int servers = 3;
 
-    @Option(names = "--shards", paramLabel = "N", description = "Number of shards. Default: 2 x servers.")
+    @Option(
+            names = "--shards",
+            paramLabel = "N",
+            description =
+                    "Number of shards to start with. Default: at least 2, with a replica for every server and for every 4 cores.")
     private int shards;
 
     @Option(
@@ -90,7 +94,7 @@ public final class BootstrapCommand extends RingKvTask {
     @Option(
             names = "--auto-split",
             paramLabel = "on|off",
-            description = "Whether the cluster splits shards by itself; see ringkv cluster set.")
+            description = "Whether the cluster splits shards by itself; see ringkv cluster set. Default: on.")
     private @Nullable Switch autoSplit;
 
     /** The values of --auto-split. */
@@ -123,6 +127,7 @@ public final class BootstrapCommand extends RingKvTask {
     protected int run(Console console) throws InterruptedException {
         List<HostPort> addresses = HostPort.parseList(managers);
         BootstrapRequest.Builder request = BootstrapRequest.newBuilder()
+                .setAdaptiveDefaults(true)
                 .setSettings(ClusterSettings.newBuilder()
                         .setExpectedServers(atLeast("--servers", servers, 1))
                         .setShards(atLeast("--shards", shards, 0))
@@ -153,6 +158,7 @@ public final class BootstrapCommand extends RingKvTask {
             }
             Manifest manifest = backup.manifest();
             request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(manifest.restoreRevision());
+            request.setRestoreBytes(manifest.fileBytes());
             reply = create(addresses, request.build(), signIn, console);
             if (!reply.getSettings().getBackupId().equals(manifest.id())) {
                 throw RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
@@ -269,7 +275,8 @@ public final class BootstrapCommand extends RingKvTask {
             case RAW, TABLE, SVG -> {
                 console.line(cluster);
                 console.say((reply.getCreated() ? "Created" : "The cluster already exists") + ": "
-                        + reply.getManagersCount() + " managers, " + settings.getShards() + " shards with "
+                        + reply.getManagersCount() + " managers, " + (settings.getShardsIsMinimum() ? "at least " : "")
+                        + settings.getShards() + " shards with "
                         + settings.getReplicationFactor() + " replicas, placed once "
                         + settings.getExpectedServers() + " servers have joined.");
             }

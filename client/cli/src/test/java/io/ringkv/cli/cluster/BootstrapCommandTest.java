@@ -59,6 +59,7 @@ class BootstrapCommandTest {
         assertThat(run.out()).isEqualTo(CLUSTER + "\n");
         assertThat(run.err()).contains("Created: 1 managers, 10 shards with 3 replicas, placed once 5 servers");
         assertThat(manager.requests.get(0).getManagerAddressesList()).containsExactly(address);
+        assertThat(manager.requests.get(0).getAdaptiveDefaults()).isTrue();
         assertThat(manager.requests.get(0).getSettings().getReplicationFactor())
                 .as("left out")
                 .isZero();

@@ -457,6 +457,7 @@ public final class ServerProcess implements AutoCloseable {
         Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
         return Vitals.newBuilder()
                 .setTraffic(traffic)
+                .setCores(Runtime.getRuntime().availableProcessors())
                 .setTls(tls.status())
                 .setHttpAddress(gateway.addresses().getOrDefault("http", ""));
     }

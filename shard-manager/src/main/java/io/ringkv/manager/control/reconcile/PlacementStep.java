@@ -8,9 +8,11 @@ import io.ringkv.common.shardmap.ReplicaRole;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.manager.control.health.HeartbeatCache;
+import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.placement.Candidate;
 import io.ringkv.manager.placement.initial.FirstPlacement;
 import io.ringkv.manager.placement.initial.PlacedShard;
+import io.ringkv.manager.placement.initial.ShardCount;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
@@ -73,15 +75,36 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
                         + "; initial placement waits until one of them stops sending heartbeats.");
             }
         }
-        String shortage = memoryShortage(state, heartbeats, ready);
-        return shortage == null ? new PlacementStep(place(state, ready, groups), "") : waiting(shortage);
+        int count = wantedShards(state, heartbeats, ready);
+        String shortage = memoryShortage(state, heartbeats, ready, count);
+        while (shortage != null && count > settings.shards()) {
+            count = Math.max(settings.shards(), count / 2);
+            shortage = memoryShortage(state, heartbeats, ready, count);
+        }
+        return shortage == null ? new PlacementStep(place(state, ready, count, groups), "") : waiting(shortage);
+    }
+
+    private static int wantedShards(ClusterState state, HeartbeatCache heartbeats, List<RegisteredServer> servers) {
+        ClusterSettings settings = state.requireBootstrapRecord().settings();
+        if (!settings.shardsIsMinimum() || state.level() < SplitPolicy.FIRST_LEVEL) {
+            return settings.shards();
+        }
+        List<ShardCount.Cores> cores = new ArrayList<>();
+        for (RegisteredServer server : servers) {
+            HeartbeatRequest latest = heartbeats.latest(server.record().id());
+            String host = server.record().clientAddress().replaceFirst(":\\d+$", "");
+            cores.add(new ShardCount.Cores(
+                    host, latest == null ? 0 : latest.getVitals().getCores()));
+        }
+        long wanted = Math.max(settings.shards(), ShardCount.forCores(cores, state.replicationFactor()));
+        return (int) Math.min(ClusterSettings.MAX_FIRST_SHARDS, wanted);
     }
 
     /** Names a server that would refuse some of its initial replicas; null if there is none. */
     private static @Nullable String memoryShortage(
-            ClusterState state, HeartbeatCache heartbeats, List<RegisteredServer> servers) {
-        Map<ServerId, Integer> counts = FirstPlacement.replicasPerServer(
-                state.requireBootstrapRecord().settings().shards(), state.replicationFactor(), candidates(servers));
+            ClusterState state, HeartbeatCache heartbeats, List<RegisteredServer> servers, int count) {
+        Map<ServerId, Integer> counts =
+                FirstPlacement.replicasPerServer(count, state.replicationFactor(), candidates(servers));
         for (RegisteredServer server : servers) {
             int needed = counts.getOrDefault(server.record().id(), 0);
             int allowed =
@@ -107,8 +130,9 @@ public record PlacementStep(@Nullable PlaceShards command, String waitsFor) {
         return new PlacementStep(null, reason);
     }
 
-    private static PlaceShards place(ClusterState state, List<RegisteredServer> servers, Supplier<GroupId> groups) {
-        Ring ring = Ring.equalArcs(state.requireBootstrapRecord().settings().shards());
+    private static PlaceShards place(
+            ClusterState state, List<RegisteredServer> servers, int count, Supplier<GroupId> groups) {
+        Ring ring = Ring.equalArcs(count);
         List<PlacedShard> placed = FirstPlacement.place(ring.shards(), state.replicationFactor(), candidates(servers));
         List<ManagedShard> shards = new ArrayList<>(placed.size());
         List<Ring.Arc> arcs = ring.arcs();

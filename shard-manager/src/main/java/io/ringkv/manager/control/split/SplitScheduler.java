@@ -67,7 +67,7 @@ public final class SplitScheduler {
     /** Turns automatic splitting on in a new cluster that wants it, and returns whether its placement must wait for that. */
     public boolean turnOnBeforePlacement(ClusterState state) {
         SplitPolicy policy = state.operations().splitPolicy();
-        boolean isWanted = state.requireBootstrapRecord().settings().startsWithAutoSplit();
+        boolean isWanted = state.requireBootstrapRecord().settings().autoSplit();
         if (!isWanted || policy.isOn() || state.level() < SplitPolicy.FIRST_LEVEL) {
             return false;
         }

@@ -5,6 +5,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.manager.operation.SplitPolicy;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.manager.state.ClusterState;
@@ -52,7 +53,9 @@ public record PlaceShards(List<ManagedShard> shards) implements ClusterCommand {
 
     private @Nullable String flaw(ClusterState state, BootstrapRecord bootstrapRecord) {
         ClusterSettings settings = bootstrapRecord.settings();
-        if (shards.size() != settings.shards()) {
+        // Whether to make more is the leader's decision; a manager of the first release would refuse them.
+        boolean mayBeMore = state.level() >= SplitPolicy.FIRST_LEVEL;
+        if (shards.size() < settings.shards() || (shards.size() > settings.shards() && !mayBeMore)) {
             return "it has " + shards.size() + " shards, not " + settings.shards();
         }
         if (distinct(shards.stream().map(shard -> shard.record().id()).toList()) != shards.size()) {

@@ -32,7 +32,7 @@ public final class EventText implements ClusterEvent.Cases<String> {
     public String created(ClusterCreated event) {
         return "cluster " + event.bootstrapRecord().cluster() + " created with "
                 + event.bootstrapRecord().managers().size() + " managers, "
-                + event.bootstrapRecord().settings().shards() + " shards for "
+                + event.bootstrapRecord().settings().describeShards() + " for "
                 + event.bootstrapRecord().settings().expectedServers() + " servers, "
                 + event.bootstrapRecord().settings().replicationFactor() + " replicas each";
     }

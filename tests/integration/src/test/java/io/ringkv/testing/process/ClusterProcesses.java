@@ -50,7 +50,7 @@ final class ClusterProcesses implements AutoCloseable {
 
     /** Starts a cluster below the directory and waits until it is ready. */
     static ClusterProcesses start(Path root) {
-        return start(root, "--servers", "3", "--managers", "3");
+        return start(root, "--servers", "3", "--managers", "3", "--shards", "6", "--auto-split", "off");
     }
 
     /** Starts a cluster with these options of {@code scripts/cluster up}. */

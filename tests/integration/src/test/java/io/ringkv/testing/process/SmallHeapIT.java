@@ -26,7 +26,17 @@ class SmallHeapIT {
     @Test
     void takesThreeTimesItsHeapInPuts(@TempDir Path root) {
         try (ClusterProcesses cluster = ClusterProcesses.start(
-                        root, "--servers", "1", "--managers", "1", "--shards", "48", "--replication-factor", "1");
+                        root,
+                        "--servers",
+                        "1",
+                        "--managers",
+                        "1",
+                        "--shards",
+                        "48",
+                        "--auto-split",
+                        "off",
+                        "--replication-factor",
+                        "1");
                 RingKvClient client = cluster.newClient()) {
             WriteOptions patient = WriteOptions.defaults().withTimeout(ClusterProcesses.PATIENCE);
             Deque<CompletableFuture<?>> inFlight = new ArrayDeque<>();

@@ -52,7 +52,8 @@ final class ClusterScriptIT {
 
     @Test
     void upStartsAProcessForEachMemberThenCreatesTheClusterAndWaits() throws Exception {
-        Finished up = machine.run("cluster", "up", "--servers", "2", "--managers", "1", "--shards", "4");
+        Finished up = machine.run(
+                "cluster", "up", "--servers", "2", "--managers", "1", "--shards", "4", "--auto-split", "off");
 
         assertThat(up.exitCode()).as(up.err()).isZero();
         assertThat(up.out()).isEqualTo("127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:8400\n");
@@ -65,7 +66,7 @@ final class ClusterScriptIT {
                         call -> assertThat(call).contains("--label s2 ", "--base-port 7410"));
         assertThat(calls("cluster bootstrap"))
                 .singleElement()
-                .satisfies(call -> assertThat(call).contains("--servers 2", "--shards 4"));
+                .satisfies(call -> assertThat(call).contains("--servers 2", "--shards 4", "--auto-split off"));
         assertThat(calls("status --endpoints"))
                 .singleElement()
                 .satisfies(call -> assertThat(call).contains("--wait ready"));

@@ -39,6 +39,7 @@ final class ClusterBootstrap {
             Duration timeout) {
         List<HostPort> managers = HostPort.parseList(managerAddresses);
         BootstrapRequest request = BootstrapRequest.newBuilder()
+                .setAdaptiveDefaults(options.autoSplit())
                 .addAllManagerAddresses(
                         managers.stream().map(HostPort::toString).toList())
                 .setSettings(restore.toBuilder()

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param servers number of KV servers, named s1, s2, ...
  * @param managers number of managers, named m1, m2, ...: 1, 3 or 5
- * @param shards number of shards; 0 means two per server
+ * @param shards number of shards; 0 means two per server, or with {@code autoSplit} as many as {@code ringkv cluster
+ *     bootstrap} chooses
  * @param replicationFactor replicas per shard; 0 means three, or the number of servers if that is smaller
  * @param directory where the members keep their data; null means a temporary directory that is deleted on close
  * @param downAfter how long a server may miss heartbeats before it is marked DOWN
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param electionTimeoutMaxMillis upper bound of all election timeouts
  * @param serverSettings additional settings for all servers, with the keys of their configuration file
  * @param tls whether all ports require TLS, with a CA and certificates that are created in the directory
+ * @param autoSplit whether the cluster splits shards by itself
  */
 public record EmbeddedClusterOptions(
         int servers,
@@ -31,7 +33,8 @@ public record EmbeddedClusterOptions(
         int electionTimeoutMinMillis,
         int electionTimeoutMaxMillis,
         Map<String, String> serverSettings,
-        boolean tls) {
+        boolean tls,
+        boolean autoSplit) {
     /** Checks the counts. */
     public EmbeddedClusterOptions {
         Objects.requireNonNull(downAfter, "downAfter");
@@ -43,7 +46,7 @@ public record EmbeddedClusterOptions(
         }
     }
 
-    /** Creates options without TLS. */
+    /** Creates options without TLS and automatic splitting. */
     public EmbeddedClusterOptions(
             int servers,
             int managers,
@@ -64,6 +67,7 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 serverSettings,
+                false,
                 false);
     }
 
@@ -106,7 +110,8 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 serverSettings,
-                tls);
+                tls,
+                autoSplit);
     }
 
     /** Returns a copy with a different number of shards. */
@@ -121,7 +126,8 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 serverSettings,
-                tls);
+                tls,
+                autoSplit);
     }
 
     /** Returns a copy with a different replication factor. */
@@ -136,7 +142,8 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 serverSettings,
-                tls);
+                tls,
+                autoSplit);
     }
 
     /** Returns a copy that keeps the data in this directory, which is not deleted on close. */
@@ -151,7 +158,8 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 serverSettings,
-                tls);
+                tls,
+                autoSplit);
     }
 
     /** Returns a copy with or without TLS. */
@@ -166,6 +174,23 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 serverSettings,
+                changed,
+                autoSplit);
+    }
+
+    /** Returns a copy with or without automatic splitting. */
+    public EmbeddedClusterOptions withAutoSplit(boolean changed) {
+        return new EmbeddedClusterOptions(
+                servers,
+                managers,
+                shards,
+                replicationFactor,
+                directory,
+                downAfter,
+                electionTimeoutMinMillis,
+                electionTimeoutMaxMillis,
+                serverSettings,
+                tls,
                 changed);
     }
 
@@ -183,6 +208,7 @@ public record EmbeddedClusterOptions(
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
                 changed,
-                tls);
+                tls,
+                autoSplit);
     }
 }
