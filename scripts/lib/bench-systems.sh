@@ -16,7 +16,12 @@ cluster_of() { # system, arguments of scripts/cluster
 
 start_ringkv() {
   local directory=$out/data/$1 shards=() file pid
-  case "$1" in ringkv-1 | ringkv-24) shards=(--shards "${1#*-}") ;; esac
+  case "$1" in
+    ringkv-default) ;;
+    ringkv-baseline) shards=(--shards 6) ;; # the first release has no --auto-split
+    ringkv-[0-9]*) shards=(--shards "${1#*-}" --auto-split off) ;;
+    *) shards=(--shards 6 --auto-split off) ;;
+  esac
   endpoints=$(cluster_of "$1" up --servers 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
     || { tail -n 20 "$out/logs/$1-up.log" >&2; fail "$1 did not start"; }
   for file in "$directory"/*/pid; do

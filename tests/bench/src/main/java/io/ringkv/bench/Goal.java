@@ -6,6 +6,9 @@ import java.util.List;
 
 /** A performance target: the ratio of one figure of two systems, in one column. */
 record Goal(String system, String baseline, Column column, Kind kind, double bound) {
+    /** The cluster with default settings. */
+    static final String DEFAULT = "ringkv-default";
+
     /** The least share of the warm throughput that a new cluster should reach. */
     static final double STARTUP_SHARE = 0.5;
 
@@ -18,14 +21,22 @@ record Goal(String system, String baseline, Column column, Kind kind, double bou
 
     static List<Goal> all() {
         List<Goal> goals = new ArrayList<>();
-        for (String peer : List.of("etcd", "zookeeper", "rheakv-6")) {
+        for (String peer : List.of("rheakv-1", "etcd", "zookeeper")) {
+            Column.ALL.forEach(column -> goals.add(new Goal(DEFAULT, peer, column, Kind.THROUGHPUT_ABOVE, 1)));
+        }
+        for (String peer : List.of("etcd", "zookeeper")) {
             for (Column column : Column.ALL) {
-                double factor = peer.equals("rheakv-6") ? 3 : column.workload() == Workload.PUT ? 1.5 : 5;
-                goals.add(
-                        column.callers() == 1
-                                ? new Goal("ringkv-6", peer, column, Kind.THROUGHPUT_ABOVE, 1)
-                                : new Goal("ringkv-6", peer, column, Kind.THROUGHPUT_AT_LEAST, factor));
+                if (column.callers() > 1) {
+                    double factor = column.workload() == Workload.PUT ? 1.5 : 5;
+                    goals.add(new Goal(DEFAULT, peer, column, Kind.THROUGHPUT_AT_LEAST, factor));
+                }
             }
+        }
+        for (Column column : Column.ALL) {
+            goals.add(
+                    column.callers() == 1
+                            ? new Goal("ringkv-6", "rheakv-6", column, Kind.THROUGHPUT_ABOVE, 1)
+                            : new Goal("ringkv-6", "rheakv-6", column, Kind.THROUGHPUT_AT_LEAST, 3));
         }
         for (Kind kind : List.of(Kind.THROUGHPUT_ABOVE, Kind.P99_AT_MOST)) {
             Column.ALL.forEach(column -> goals.add(new Goal("ringkv-1", "rheakv-1", column, kind, 1)));

@@ -17,13 +17,11 @@ import java.util.stream.Stream;
 /** Summarizes the samples of a comparison as tables and a plot. Immutable. */
 public final class Report {
     private static final Map<String, String> NAMES = Map.of(
-            "ringkv-6", "RingKV, 6 shards",
+            "ringkv-default", "RingKV, default",
             "ringkv-1", "RingKV, 1 shard",
-            "ringkv-24", "RingKV, 24 shards",
             "ringkv-large", "RingKV, 100x keys",
             "ringkv-history", "RingKV, history on",
             "ringkv-baseline", "RingKV, baseline",
-            "rheakv-6", "RheaKV, 6 regions",
             "rheakv-1", "RheaKV, 1 region",
             "zookeeper", "ZooKeeper");
 
@@ -113,7 +111,7 @@ public final class Report {
                 Spread share = Spread.of(rounds(sample.system(), sample.column()).stream()
                         .mapToDouble(warm -> sample.operationsPerSecond() / warm.operationsPerSecond()));
                 Goal goal = new Goal("", "", sample.column(), Goal.Kind.THROUGHPUT_AT_LEAST, Goal.STARTUP_SHARE);
-                boolean hasGoal = sample.system().equals("ringkv-6");
+                boolean hasGoal = sample.system().equals(Goal.DEFAULT);
                 table.row(
                         name(sample.system()),
                         Math.round(sample.operationsPerSecond()),
@@ -170,6 +168,8 @@ public final class Report {
     }
 
     static String name(String system) {
-        return NAMES.getOrDefault(system, system);
+        String counted = system.replaceFirst("^ringkv-(\\d+)$", "RingKV, $1 shards")
+                .replaceFirst("^rheakv-(\\d+)$", "RheaKV, $1 regions");
+        return NAMES.getOrDefault(system, counted);
     }
 }

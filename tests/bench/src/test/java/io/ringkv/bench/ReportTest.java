@@ -12,15 +12,26 @@ final class ReportTest {
 
     @Test
     void takesEachRatioWithinItsRound() {
-        addRounds("ringkv-6", 100, 400, 900);
+        addRounds(Goal.DEFAULT, 100, 400, 900);
         addRounds("etcd", 50, 400, 300);
-        Goal goal = new Goal("ringkv-6", "etcd", Column.STARTUP, Goal.Kind.THROUGHPUT_AT_LEAST, 1.5);
+        Goal goal = new Goal(Goal.DEFAULT, "etcd", Column.STARTUP, Goal.Kind.THROUGHPUT_AT_LEAST, 1.5);
 
         assertThat(new Report(samples).ratio(goal)).isEqualTo(new Spread(2, 1, 3));
         assertThat(text())
                 .contains("etcd put, 64 callers 2.00 (1.00-3.00) ops/s >= 1.5 met, within the spread\n")
                 .contains("etcd get, 256 callers 2.00 (1.00-3.00) ops/s >= 5.0 MISSED\n")
                 .doesNotContain("ZooKeeper");
+    }
+
+    @Test
+    void comparesTheDefaultClusterWithOneRegion() {
+        addRounds(Goal.DEFAULT, 200);
+        addRounds("ringkv-3", 150);
+        addRounds("rheakv-1", 100);
+
+        assertThat(text())
+                .contains("default RheaKV, 1 region put, 64 callers 2.00 (2.00-2.00) ops/s > 1.0 met\n")
+                .contains("RingKV, 3 shards");
     }
 
     @Test
@@ -33,7 +44,7 @@ final class ReportTest {
 
     @Test
     void givesNoVerdictAgainstAStalledPeer() {
-        addRounds("ringkv-6", 100, 100, 100);
+        addRounds(Goal.DEFAULT, 100, 100, 100);
         addRounds("etcd", 1, 0, 1);
 
         assertThat(text()).contains("a window had no replies").doesNotContain(" met");
@@ -41,11 +52,11 @@ final class ReportTest {
 
     @Test
     void keepsTheStartupOutOfTheWarmFigures() {
-        samples.add(new Sample("ringkv-6", Sample.STARTUP, Column.STARTUP, 10.01, 60, 1, 2, 7, 0));
-        addRounds("ringkv-6", 100);
+        samples.add(new Sample(Goal.DEFAULT, Sample.STARTUP, Column.STARTUP, 10.01, 60, 1, 2, 7, 0));
+        addRounds(Goal.DEFAULT, 100);
 
         assertThat(text())
-                .contains("6 shards 60 0.60 (0.60-0.60) ops/s >= 0.5 met", "RingKV, 6 shards 7 0 ")
+                .contains("default 60 0.60 (0.60-0.60) ops/s >= 0.5 met", "RingKV, default 7 0 ")
                 .doesNotContain("Ratios", "(60-");
     }
 
