@@ -3,6 +3,7 @@ package io.ringkv.server.frontend;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.server.query.ChildSnapshot;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
 
@@ -45,17 +46,21 @@ public final class QuorumLossDetector {
         if (view.leader() || view.leaderHint() != null) {
             return refusal;
         }
-        String why = why(replica);
+        String why = why(replica, view);
         return why.isEmpty() ? refusal : Refusal.of(ErrorCode.QUORUM_LOST, why);
     }
 
-    private String why(ShardReplica replica) {
+    private String why(ShardReplica replica, DivisionView view) {
         ShardMap map = source.shardMap();
         ShardRecord record = map == null ? null : map.shard(replica.shard());
         if (map != null && record != null && record.incarnation() == replica.incarnation()) {
             String loss = map.lossOfMajority(record);
             if (!loss.isEmpty()) {
                 return loss;
+            }
+            // The first election of a split's child waits for a majority of copies, which take as long as the disks do.
+            if (record.rangeEpoch() > 1 && view.commitIndex() <= ChildSnapshot.POSITION.index()) {
+                return "";
             }
         }
         long leaderless = replica.leaderlessMillis();

@@ -42,6 +42,7 @@ public final class FakeReplica implements ShardReplica {
     private volatile boolean running = true;
     private volatile @Nullable ServerId leaderHint = SELF;
     private volatile long leaderlessMillis;
+    private volatile long commitIndex = 1;
     private volatile @Nullable ReplicaFault fault;
 
     public FakeReplica(int shard, TokenRange range) {
@@ -76,6 +77,10 @@ public final class FakeReplica implements ShardReplica {
     /** Says for how long no leader has been known. */
     public void setLeaderlessMillis(long millis) {
         leaderlessMillis = millis;
+    }
+
+    public void setCommitIndex(long index) {
+        commitIndex = index;
     }
 
     @Override
@@ -146,7 +151,8 @@ public final class FakeReplica implements ShardReplica {
     @Override
     public DivisionView division() {
         String lifeCycle = running ? "RUNNING" : "CLOSED";
-        return new DivisionView(running, lifeCycle, 1, leading, ready, true, 1, Set.of(SELF), Set.of(), leaderHint);
+        return new DivisionView(
+                running, lifeCycle, 1, leading, ready, true, commitIndex, Set.of(SELF), Set.of(), leaderHint);
     }
 
     @Override

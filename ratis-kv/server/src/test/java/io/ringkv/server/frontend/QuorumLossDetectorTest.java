@@ -54,6 +54,21 @@ final class QuorumLossDetectorTest {
         assertThat(quorum.explain(FOLLOWS, replica).code()).isEqualTo(ErrorCode.QUORUM_LOST);
     }
 
+    @Test
+    void waitsForTheFirstElectionOfASplitsChildUnlessItsServersAreDown() {
+        replica.loseLeadership(null);
+        replica.setLeaderlessMillis(60_000);
+        map.set(mapOf(2, ServerState.ACTIVE, ServerState.ACTIVE, ServerState.ACTIVE));
+        assertThat(quorum.explain(FOLLOWS, replica)).isEqualTo(FOLLOWS);
+
+        map.set(mapOf(2, ServerState.ACTIVE, ServerState.DOWN, ServerState.DOWN));
+        assertThat(quorum.explain(FOLLOWS, replica).code()).isEqualTo(ErrorCode.QUORUM_LOST);
+
+        map.set(mapOf(2, ServerState.ACTIVE, ServerState.ACTIVE, ServerState.ACTIVE));
+        replica.setCommitIndex(2);
+        assertThat(quorum.explain(FOLLOWS, replica).code()).isEqualTo(ErrorCode.QUORUM_LOST);
+    }
+
     /** Guards against: a map that is out of date hides a shard that works. */
     @Test
     void believesALeaderMoreThanTheMap() {
@@ -80,6 +95,10 @@ final class QuorumLossDetectorTest {
     }
 
     private ShardMap mapOf(ServerState... states) {
+        return mapOf(1, states);
+    }
+
+    private ShardMap mapOf(long rangeEpoch, ServerState... states) {
         List<ServerRecord> servers = IntStream.range(0, states.length)
                 .mapToObj(i ->
                         new ServerRecord(new ServerId(i + 1), "s" + (i + 1), "h:1", "h:2", "h:3", "", "", states[i]))
@@ -87,8 +106,8 @@ final class QuorumLossDetectorTest {
         List<ReplicaRecord> replicas = servers.stream()
                 .map(server -> new ReplicaRecord(server.id(), ReplicaRole.VOTER))
                 .toList();
-        ShardRecord record =
-                new ShardRecord(replica.shard(), replica.group(), 1, TokenRange.fullCircle(), 1, 1, replicas, null);
+        ShardRecord record = new ShardRecord(
+                replica.shard(), replica.group(), 1, TokenRange.fullCircle(), rangeEpoch, 1, replicas, null);
         return new ShardMap(FrontendHarness.CLUSTER, 4, 3, List.of(record), servers, List.of());
     }
 }
