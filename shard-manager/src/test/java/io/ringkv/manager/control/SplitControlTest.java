@@ -20,10 +20,13 @@ import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.manager.state.command.MarkServer;
 import io.ringkv.manager.state.command.RegisterServer;
 import io.ringkv.manager.state.command.SettleLeaders;
+import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
+import io.ringkv.rpc.ExplainQuestion;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.LedgerState;
+import io.ringkv.rpc.Question;
 import io.ringkv.rpc.RecoverShard;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.rpc.SetAutoSplit;
@@ -148,6 +151,26 @@ class SplitControlTest extends LeadingManager {
     }
 
     @Test
+    void repairsNothingOfAnUnbornChildAndExplainsItByTheSplit() {
+        start(2, false);
+        long operation = split(1, false).getOperation();
+        applySplit(Objects.requireNonNull(order().split()), operation);
+
+        pass(200);
+
+        assertThat(log.state().operations().running()).containsOnlyKeys(operation);
+        assertThat(controller.notices()).isEmpty();
+        Question question = Question.newBuilder()
+                .setExplain(ExplainQuestion.newBuilder().setShard(3))
+                .build();
+        Answer answer =
+                admin.ask(question, controller).toCompletableFuture().join().get();
+        assertThat(answer.getExplain().getFactsList())
+                .noneMatch(fact -> fact.getName().equals("wrong"))
+                .anyMatch(fact -> fact.getText().contains("(SPLIT, shard 1) is at CREATE_CHILD"));
+    }
+
+    @Test
     void createsNoFirstReplicaFromAHandoverThatARecoveryMade() {
         start(2, false);
         applySplit(0);
@@ -246,7 +269,12 @@ class SplitControlTest extends LeadingManager {
 
     /** Shard 1 applies a split of which the manager has no operation. */
     private void applySplit(long operation) {
-        Split split = new Split(Split.middleOf(shard(1).record().range()), new ShardId(3), new GroupId(new UUID(5, 5)));
+        applySplit(
+                new Split(Split.middleOf(shard(1).record().range()), new ShardId(3), new GroupId(new UUID(5, 5))),
+                operation);
+    }
+
+    private void applySplit(Split split, long operation) {
         edit(
                 1,
                 report -> report.setRangeEpoch(2)

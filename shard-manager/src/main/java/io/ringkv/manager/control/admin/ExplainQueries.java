@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers {@code ringkv explain}: why a shard or server is in its current state, what it is waiting for, and which
@@ -104,7 +105,7 @@ final class ExplainQueries {
             tell("hot spot", hotSpot);
         }
         tell("survives", survives(voters.size(), healthyOf(id).size()));
-        Operation running = state.operations().of(id);
+        Operation running = operationOf(id);
         tell("under way", running == null ? "nothing" : describe(running));
         List<Finding> findings = PlacementChecker.check(view);
         tellFindings(
@@ -116,6 +117,14 @@ final class ExplainQueries {
                         .filter(voter -> !healthyOf(id).contains(voter))
                         .map(this::label)
                         .toList());
+    }
+
+    /** The operation on a shard, or else the split that is creating it. */
+    private @Nullable Operation operationOf(ShardId shard) {
+        Operation own = state.operations().of(shard);
+        Operation splitting = state.operations().split();
+        Split split = splitting == null ? null : splitting.order().split();
+        return own == null && split != null && split.child().equals(shard) ? splitting : own;
     }
 
     private void explainServer(ServerId id) {
