@@ -178,7 +178,10 @@ final class Commit {
 
     /** Prepares all parts, or aborts them and says why. */
     private CompletableFuture<Outcome> prepare() {
-        return calls.reserve(home.shard, stepTimeout())
+        return calls.core()
+                .reservations()
+                .awaitChildren(others.stream().map(piece -> piece.shard).toList(), calls, stepTimeout())
+                .thenCompose(born -> calls.reserve(home.shard, stepTimeout()))
                 .thenCompose(reserved -> {
                     reservation = reserved;
                     return Calls.all(others.stream()

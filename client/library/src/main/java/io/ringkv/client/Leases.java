@@ -104,7 +104,7 @@ public final class Leases {
     /** Looks up a lease; empty if it has ended. */
     public CompletableFuture<Optional<LeaseStatus>> find(LeaseId id) {
         return calls.acrossSplits(
-                        Calls.DEFAULT_TIMEOUT,
+                        requestTimeout,
                         () -> read(LeasesOp.newBuilder().addLeases(id.toBytes()).build(), id.token()))
                 .thenApply(page -> statuses(page).findFirst());
     }
@@ -112,7 +112,7 @@ public final class Leases {
     /** Lists all leases, shard by shard. */
     public CompletableFuture<List<LeaseStatus>> list() {
         return calls.acrossSplits(
-                        Calls.DEFAULT_TIMEOUT,
+                        requestTimeout,
                         () -> calls.withMap(
                                 requestTimeout,
                                 map -> Calls.all(map.shards().stream()

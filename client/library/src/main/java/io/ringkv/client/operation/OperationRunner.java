@@ -236,6 +236,9 @@ public final class OperationRunner {
         if (attempt != null) {
             operation.noteAttempt(attempt.server(), outcome, reply);
         }
+        operation.awaitsSplit |= route.mayBeUnborn()
+                || outcome.code() == ErrorCode.NOT_RESPONSIBLE
+                || outcome.code() == ErrorCode.STALE_EPOCH;
         boolean inDoubt = operation.doubtful || outcome.kind() == AttemptOutcome.Kind.IN_DOUBT;
         RetryDecision decision =
                 RetryPolicy.afterAttempt(choice.facts(operation, route, now, inDoubt, budget.allows(now)), outcome);
@@ -264,9 +267,14 @@ public final class OperationRunner {
         operation.redirects = again.where() == Where.BELIEVED ? operation.redirects + 1 : 0;
         if (again.charged() && attempt != null) {
             budget.spend(now);
+        }
+        if (attempt != null && (again.charged() || again.delayMillis() > 0)) {
             metrics.retried(outcome.code());
         } else if (attempt != null) {
             metrics.redirected();
+        }
+        if (outcome.code() == ErrorCode.NOT_RESPONSIBLE) {
+            sequences.withdraw(operation);
         }
         if (again.refreshMap()) {
             refresher.refresh(attempt == null ? null : attempt.server());

@@ -78,6 +78,9 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     /** Whether the sequence number was reserved for a transaction, which the shards may have abandoned. */
     boolean reserved;
 
+    /** See {@link OperationFacts#awaitsSplit}. */
+    boolean awaitsSplit;
+
     int attempts;
     int redirects;
     Where where = Where.BELIEVED;
@@ -279,6 +282,7 @@ public abstract class PendingOperation extends TimerWheel.Entry {
                 untriedReplicas,
                 remainingMillis(nowNanos, inDoubt),
                 budgetLeft,
-                quorumLost);
+                quorumLost,
+                awaitsSplit);
     }
 }

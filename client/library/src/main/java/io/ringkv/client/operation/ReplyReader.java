@@ -66,7 +66,7 @@ final class ReplyReader {
         ShardRoute route = attempt.route();
         route.seen(attempt.record().incarnation(), Math.max(reply.getRevision(), reply.getRevisionSeen()));
         if (attempt.operation().request.needsLeader()) {
-            route.leaderLearned(attempt.server());
+            route.leaderAnswered(attempt.server());
         }
     }
 

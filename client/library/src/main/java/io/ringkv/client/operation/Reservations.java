@@ -11,6 +11,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.rpc.OpenOp;
 import io.ringkv.rpc.OperationType;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /** Makes {@link Reservation}s. Runs on the client's event loop. */
@@ -23,6 +24,18 @@ public final class Reservations {
         this.runner = runner;
         this.router = router;
         this.sequences = sequences;
+    }
+
+    /**
+     * Completes when those of the shards that may be unborn children of a split have answered. A transaction that waited
+     * for them later would hold its locks and its home's sequence window meanwhile.
+     */
+    public CompletableFuture<Void> awaitChildren(List<ShardId> shards, ShardCalls calls, Duration timeout) {
+        return CompletableFuture.allOf(shards.stream()
+                .map(router::route)
+                .filter(route -> route != null && route.mayBeUnborn())
+                .map(route -> reserve(route.id(), calls, timeout).thenAccept(Reservation::release))
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Reserves the next sequence number on a shard, after opening the session if its id is not known yet. */

@@ -55,11 +55,7 @@ final class SequenceAllocator {
         if (former != null && (former == session || operation.doubtful || operation.reserved)) {
             return true;
         }
-        if (former != null) {
-            // A split has moved the key. Only a write in doubt needs its old number, which the child has inherited.
-            operation.session = null;
-            release(former, operation.sequence);
-        }
+        withdraw(operation);
         boolean areOthersFirst = !isAdmitting && !session.waiting().isEmpty();
         if (session.window().isFull() || areOthersFirst) {
             operation.lastMessage =
@@ -72,6 +68,18 @@ final class SequenceAllocator {
         operation.sequence = session.window().take();
         operation.placedAtNanos = loop.clock().nanos();
         return true;
+    }
+
+    /**
+     * Takes back the sequence number of a write whose key a split has moved, because it would hold back the session's
+     * window, and so the writes to the half that stays. A write in doubt keeps its number, which the child has inherited.
+     */
+    void withdraw(PendingOperation operation) {
+        ShardSession<PendingOperation> session = operation.session;
+        if (session != null && !operation.doubtful && !operation.reserved) {
+            operation.session = null;
+            release(session, operation.sequence);
+        }
     }
 
     /** Releases the sequence number of a write that completed with the given code. */

@@ -22,6 +22,9 @@ public final class RetryPolicy {
     /** The backoff before a retry that exceeds the budget. */
     static final long NO_BUDGET_PAUSE_MILLIS = 500;
 
+    /** The longest pause of a request that waits for a split. */
+    private static final long SPLIT_PAUSE_MILLIS = 100;
+
     private static final int DOUBLINGS_MAX = 10;
 
     private RetryPolicy() {}
@@ -36,7 +39,24 @@ public final class RetryPolicy {
         if (decision instanceof Again && !doubtful && isQuorumLost(facts, outcome)) {
             return new GiveUp(ErrorCode.QUORUM_LOST);
         }
-        return decision instanceof Again again ? affordable(facts, outcome, again, doubtful) : decision;
+        return decision instanceof Again again
+                ? affordable(facts, outcome, duringSplit(facts, outcome, again), doubtful)
+                : decision;
+    }
+
+    /**
+     * A split rejects requests although no server is struggling. So their retries come soon, and leave the budget to the
+     * requests for other keys.
+     */
+    private static Again duringSplit(OperationFacts facts, AttemptOutcome outcome, Again again) {
+        return facts.awaitsSplit() && findsNoLeader(outcome)
+                ? new Again(again.where(), Math.min(again.delayMillis(), SPLIT_PAUSE_MILLIS), again.refreshMap(), false)
+                : again;
+    }
+
+    private static boolean findsNoLeader(AttemptOutcome outcome) {
+        ErrorFamily family = outcome.code().family();
+        return family == ErrorFamily.STALE || family == ErrorFamily.NOT_LEADER || family == ErrorFamily.UNAVAILABLE;
     }
 
     /**

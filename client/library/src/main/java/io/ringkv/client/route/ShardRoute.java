@@ -20,6 +20,7 @@ public final class ShardRoute {
     private @Nullable ServerId leader;
     private long leaderTerm;
     private int rotation;
+    private boolean wasLed;
 
     /**
      * The incarnation that {@link #revisionSeen} belongs to: the record's, or a later one from a joined session token.
@@ -105,13 +106,25 @@ public final class ShardRoute {
 
     /** Applies a published leader hint. A hint from a known term does not override what servers have replied since. */
     void leaderPublished(ServerId server, long term) {
+        wasLed = true;
         if (term > leaderTerm || (leader == null && term == leaderTerm)) {
             leaderTerm = term;
             leader = server;
         }
     }
 
-    /** A server named the leader, or answered as leader itself. */
+    /** Whether it may be the child of a split that has not elected its first leader. */
+    public boolean mayBeUnborn() {
+        return !wasLed && record.rangeEpoch() > 1;
+    }
+
+    /** A server answered as the leader. */
+    public void leaderAnswered(ServerId server) {
+        wasLed = true;
+        leader = server;
+    }
+
+    /** A server named the leader. */
     public void leaderLearned(ServerId server) {
         leader = server;
     }

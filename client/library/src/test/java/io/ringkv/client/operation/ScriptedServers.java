@@ -36,6 +36,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -61,6 +62,11 @@ final class ScriptedServers implements Transport {
     /** Also goes on while the machine sleeps. */
     Instant timeOfDay = Instant.EPOCH;
 
+    /** Answers instead of {@link #answers}, unless it returns null. */
+    Function<Request, @Nullable Reply> script = request -> null;
+
+    final ShardRouter router = new ShardRouter();
+
     private final ManualLoop loop = new ManualLoop(0);
 
     static ShardRecord record(long replicaEpoch, @Nullable ServerId leader, long... servers) {
@@ -81,7 +87,6 @@ final class ScriptedServers implements Transport {
 
     /** Begins operations with a client that knows the shard as the record has it, and nothing else. */
     OperationRunner begin(ShardRecord known, PendingOperation... operations) {
-        ShardRouter router = new ShardRouter();
         router.learn(new ShardMap(new ClusterId(new UUID(2, 2)), 1, 3, List.of(known), List.of(), List.of()));
         OperationRunner runner = new OperationRunner(
                 new RunnerSettings(
@@ -122,7 +127,8 @@ final class ScriptedServers implements Transport {
             if (losesAnswers) {
                 AttemptAccess.lost(attempt, true, "connection reset");
             } else {
-                Reply reply = answers.getOrDefault(server, Reply.getDefaultInstance());
+                Reply scripted = script.apply(requests.get(requests.size() - 1));
+                Reply reply = scripted != null ? scripted : answers.getOrDefault(server, Reply.getDefaultInstance());
                 loop.after(answerTime.toNanos(), () -> AttemptAccess.answered(attempt, reply));
             }
         });
@@ -152,13 +158,11 @@ final class ScriptedServers implements Transport {
 
         /** Without a body, on the shard, and linearizable. */
         Outcome(OperationType type, Duration timeout) {
-            super(new OperationRequest(
-                    type,
-                    ByteString.EMPTY,
-                    new OperationRequest.Target.Shard(SHARD),
-                    Consistency.CONSISTENCY_LINEARIZABLE,
-                    false,
-                    timeout));
+            this(type, ByteString.EMPTY, new OperationRequest.Target.Shard(SHARD), timeout);
+        }
+
+        Outcome(OperationType type, ByteString body, OperationRequest.Target target, Duration timeout) {
+            super(new OperationRequest(type, body, target, Consistency.CONSISTENCY_LINEARIZABLE, false, timeout));
         }
 
         @Override

@@ -20,10 +20,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 final class RetryPolicyTest {
 
-    private static final OperationFacts READ = new OperationFacts(false, false, false, 1, 0, 2, 5_000, true, false);
-    private static final OperationFacts WRITE = new OperationFacts(true, false, false, 1, 0, 2, 4_000, true, false);
-    private static final OperationFacts DOUBTFUL = new OperationFacts(true, true, false, 2, 0, 2, 4_000, true, false);
-    private static final OperationFacts RESOLVING = new OperationFacts(true, true, true, 2, 0, 2, 1_000, true, false);
+    private static final OperationFacts READ =
+            new OperationFacts(false, false, false, 1, 0, 2, 5_000, true, false, false);
+    private static final OperationFacts WRITE =
+            new OperationFacts(true, false, false, 1, 0, 2, 4_000, true, false, false);
+    private static final OperationFacts DOUBTFUL =
+            new OperationFacts(true, true, false, 2, 0, 2, 4_000, true, false, false);
+    private static final OperationFacts RESOLVING =
+            new OperationFacts(true, true, true, 2, 0, 2, 1_000, true, false, false);
 
     /** What each code leads to on a write's first attempt, refused before proposal, with untried replicas left. */
     @ParameterizedTest
@@ -83,7 +87,7 @@ final class RetryPolicyTest {
     @Test
     void serversThatNameEachOtherDoNotKeepARequestRunning() {
         AttemptOutcome named = new AttemptOutcome(Kind.REFUSED, ErrorCode.NOT_LEADER, true, false, 0);
-        OperationFacts redirected = new OperationFacts(true, false, false, 2, 1, 1, 4_000, true, false);
+        OperationFacts redirected = new OperationFacts(true, false, false, 2, 1, 1, 4_000, true, false, false);
 
         assertThat(RetryPolicy.afterAttempt(redirected, named)).isEqualTo(new Again(Where.BELIEVED, 20, false, true));
     }
@@ -99,7 +103,7 @@ final class RetryPolicyTest {
     void pausesGrowOnceEveryReplicaWasTried() {
         long[] expected = {10, 20, 40, 80, 160, 200, 200};
         for (int attempts = 1; attempts <= expected.length; attempts++) {
-            OperationFacts facts = new OperationFacts(false, false, false, attempts, 0, 0, 5_000, true, false);
+            OperationFacts facts = new OperationFacts(false, false, false, attempts, 0, 0, 5_000, true, false, false);
 
             assertThat(RetryPolicy.afterAttempt(facts, refused(ErrorCode.NOT_LEADER)))
                     .isEqualTo(new Again(Where.OTHER, expected[attempts - 1], false, true));
@@ -115,8 +119,8 @@ final class RetryPolicyTest {
 
     @Test
     void withoutBudgetARetryWaitsAndIsGivenUpIfThatIsTooLate() {
-        OperationFacts poor = new OperationFacts(false, false, false, 1, 0, 2, 5_000, false, false);
-        OperationFacts poorAndLate = new OperationFacts(false, false, false, 1, 0, 2, 400, false, false);
+        OperationFacts poor = new OperationFacts(false, false, false, 1, 0, 2, 5_000, false, false, false);
+        OperationFacts poorAndLate = new OperationFacts(false, false, false, 1, 0, 2, 400, false, false, false);
 
         assertThat(RetryPolicy.afterAttempt(poor, refused(ErrorCode.NOT_LEADER)))
                 .isEqualTo(new Again(Where.OTHER, RetryPolicy.NO_BUDGET_PAUSE_MILLIS, false, true));
@@ -135,7 +139,7 @@ final class RetryPolicyTest {
         "NOT_PLACED, NOT_PLACED"
     })
     void whenTimeIsOverTheCallerLearnsWhyNothingWasApplied(ErrorCode last, ErrorCode told) {
-        OperationFacts late = new OperationFacts(true, false, false, 5, 0, 0, 3, true, false);
+        OperationFacts late = new OperationFacts(true, false, false, 5, 0, 0, 3, true, false, false);
 
         assertThat(RetryPolicy.afterAttempt(late, refused(last))).isEqualTo(new GiveUp(told));
         assertThat(RetryPolicy.afterDeadline(false, last)).isEqualTo(told);
@@ -144,7 +148,7 @@ final class RetryPolicyTest {
     @Test
     void aWriteInDoubtIsSentAgainElsewhereAndResolvedWhenTimeIsShort() {
         AttemptOutcome lost = AttemptOutcome.unanswered(true);
-        OperationFacts late = new OperationFacts(true, false, false, 3, 0, 0, 5, true, false);
+        OperationFacts late = new OperationFacts(true, false, false, 3, 0, 0, 5, true, false, false);
 
         assertThat(RetryPolicy.afterAttempt(WRITE, lost)).isEqualTo(new Again(Where.OTHER, 0, false, true));
         assertThat(RetryPolicy.afterAttempt(late, lost)).isEqualTo(Resolve.INSTANCE);
@@ -190,6 +194,7 @@ final class RetryPolicyTest {
                     random.nextInt(3),
                     random.nextInt(4),
                     random.nextInt(3) * 200L,
+                    random.nextBoolean(),
                     random.nextBoolean(),
                     random.nextBoolean());
             ErrorCode code = codes[random.nextInt(codes.length)];
@@ -241,15 +246,15 @@ final class RetryPolicyTest {
     @ParameterizedTest
     @CsvSource({"NOT_LEADER", "CONNECTION_LOST", "UNAVAILABLE", "QUORUM_LOST", "UNKNOWN_SHARD", "READ_NOT_CONFIRMED"})
     void reportsQuorumLossWhenNoReplicaIsLeftToTry(ErrorCode code) {
-        OperationFacts quorumLost = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true);
+        OperationFacts quorumLost = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true, false);
 
         assertThat(RetryPolicy.afterAttempt(quorumLost, refused(code))).isEqualTo(new GiveUp(ErrorCode.QUORUM_LOST));
     }
 
     @Test
     void triesEveryLiveReplicaAndHintBeforeReportingQuorumLoss() {
-        OperationFacts untried = new OperationFacts(true, false, false, 1, 0, 1, 4_000, true, true);
-        OperationFacts none = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true);
+        OperationFacts untried = new OperationFacts(true, false, false, 1, 0, 1, 4_000, true, true, false);
+        OperationFacts none = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true, false);
         AttemptOutcome named = new AttemptOutcome(Kind.REFUSED, ErrorCode.NOT_LEADER, true, false, 0);
         AttemptOutcome improved = new AttemptOutcome(Kind.REFUSED, ErrorCode.UNKNOWN_SHARD, false, true, 0);
 
@@ -262,8 +267,8 @@ final class RetryPolicyTest {
     /** A write that is still in an old leader's log, and may commit later, must not be reported as not applied. */
     @Test
     void neverCallsADoubtfulWriteNotAppliedBecauseTheQuorumIsLost() {
-        OperationFacts doubtful = new OperationFacts(true, true, false, 2, 0, 0, 4_000, true, true);
-        OperationFacts fresh = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true);
+        OperationFacts doubtful = new OperationFacts(true, true, false, 2, 0, 0, 4_000, true, true, false);
+        OperationFacts fresh = new OperationFacts(true, false, false, 1, 0, 0, 4_000, true, true, false);
 
         for (ErrorCode code : ErrorCode.values()) {
             assertThat(RetryPolicy.afterAttempt(doubtful, refused(code)))
