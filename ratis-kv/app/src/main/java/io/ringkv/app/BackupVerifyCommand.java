@@ -7,9 +7,12 @@ import io.ringkv.cli.backup.Manifest;
 import io.ringkv.cli.backup.Progress;
 import io.ringkv.cli.backup.Restore;
 import io.ringkv.cli.backup.Shards;
+import io.ringkv.client.Credentials;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.file.DurableFiles;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.IOException;
@@ -17,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -62,6 +66,9 @@ public final class BackupVerifyCommand extends RingKvTask {
         } else {
             console.line(
                     (filesOnly ? "The files are intact: " : "Restored and read back ") + Backup.summarize(manifest));
+            if (!filesOnly && !manifest.usersChecksum().isEmpty()) {
+                console.line("Restored and read back the users and roles.");
+            }
             console.say("The backup is of cluster " + manifest.cluster() + " at " + manifest.created() + ".");
         }
         return 0;
@@ -78,16 +85,27 @@ public final class BackupVerifyCommand extends RingKvTask {
                 .withShards(Math.min(MAX_SHARDS, manifest.shards().size()))
                 .withDirectory(data.resolve("cluster"));
         try (EmbeddedCluster cluster =
-                EmbeddedCluster.startForRestore(options, manifest.id(), manifest.restoreRevision())) {
-            if (backup.users().getEnabled()) {
-                // Other users of this machine can reach the temporary cluster's ports.
-                cluster.enableAuthentication();
-            }
-            new Restore(backup, Shards.of(cluster.client()), TIMEOUT, progress).loadAndVerify();
+                        EmbeddedCluster.startForRestore(options, manifest.id(), manifest.restoreRevision());
+                RingKvClient client = cluster.newClient(credentials(cluster, backup.users()))) {
+            new Restore(backup, Shards.of(client), TIMEOUT, progress).loadAndVerify();
         } finally {
             DurableFiles.deleteTree(data);
             Runtime.getRuntime().removeShutdownHook(cleanup);
         }
+    }
+
+    /**
+     * The backup has only hashes of its admins' secrets, so the command signs in as a member. The members get their
+     * secret with the first users.
+     */
+    private static @Nullable Credentials credentials(EmbeddedCluster cluster, AccessRules users) {
+        if (!users.getEnabled()) {
+            return null;
+        }
+        Shards.of(cluster.client())
+                .installUsers(users.toBuilder().setEnabled(false).build(), TIMEOUT);
+        return Credentials.header(
+                Objects.requireNonNull(cluster.server("s1").access().memberAuthorization()));
     }
 
     /** Java ignores TMPDIR, and its default is often too small for the data, or in memory. */

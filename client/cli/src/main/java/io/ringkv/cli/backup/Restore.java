@@ -10,6 +10,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.LoadOp;
@@ -71,9 +72,6 @@ public final class Restore {
     public boolean run() {
         List<Boolean> closed = Waits.inParallel(map.shards(), this::isClosed);
         if (!closed.contains(false)) {
-            if (!backup.manifest().usersChecksum().isEmpty()) {
-                shards.installUsers(backup.users(), timeout);
-            }
             loadAndVerify();
         }
         EndRestoreOp open = EndRestoreOp.newBuilder()
@@ -98,12 +96,15 @@ public final class Restore {
     }
 
     /**
-     * Loads the records and reads them back. The shards stay closed.
+     * Loads the users, roles and records, and reads them back. The shards stay closed.
      *
      * @throws RingKvException {@code RESTORE_MISMATCH}
      */
     public void loadAndVerify() {
         Manifest manifest = backup.manifest();
+        if (!manifest.usersChecksum().isEmpty()) {
+            restoreUsers(backup.users());
+        }
         progress.begin("Loading", manifest.fileBytes());
         int windowBytes =
                 WINDOW_BYTES / Math.min(Waits.WORKERS, manifest.shards().size());
@@ -115,6 +116,18 @@ public final class Restore {
             throw new RingKvException(
                     ErrorCode.RESTORE_MISMATCH,
                     "The new cluster has " + found + ", and the backup has " + manifest.digest());
+        }
+    }
+
+    private void restoreUsers(AccessRules expected) {
+        shards.installUsers(expected, timeout);
+        AccessRules found = shards.users(timeout);
+        if (!found.getUsersList().equals(expected.getUsersList())
+                || !found.getRolesList().equals(expected.getRolesList())
+                || (expected.getEnabled() && !found.getEnabled())) {
+            throw new RingKvException(
+                    ErrorCode.RESTORE_MISMATCH,
+                    "The users and roles of the new cluster differ from those of the backup");
         }
     }
 

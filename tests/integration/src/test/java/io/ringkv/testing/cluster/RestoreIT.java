@@ -71,6 +71,12 @@ final class RestoreIT {
             ShardId first = client.locate(Bytes.utf8("plain")).shard().id();
             assertClosed(cluster, first);
 
+            assertThatThrownBy(() -> restore(
+                            cluster,
+                            UnaryOperator.identity(),
+                            users -> users.toBuilder().clearRoles().build()))
+                    .hasMessageStartingWith("RESTORE_MISMATCH")
+                    .hasMessageContaining("users and roles");
             assertThatThrownBy(() -> restore(cluster, RestoreIT::withWrongVersions))
                     .hasMessageStartingWith("RESTORE_MISMATCH");
             assertThatThrownBy(() -> restore(cluster, call -> killIf(call.type == OPERATION_TYPE_SCAN_LOADED, call)))
@@ -173,7 +179,8 @@ final class RestoreIT {
                             .out())
                     .contains("secret");
         }
-        CommandOutput.of("backup", "verify", secured).exitsWith(0);
+        assertThat(CommandOutput.of("backup", "verify", secured).exitsWith(0).out())
+                .contains("users and roles");
     }
 
     @Test
@@ -261,11 +268,15 @@ final class RestoreIT {
     }
 
     private void restore(EmbeddedCluster cluster, UnaryOperator<Call> change) {
+        restore(cluster, change, UnaryOperator.identity());
+    }
+
+    private void restore(EmbeddedCluster cluster, UnaryOperator<Call> change, UnaryOperator<AccessRules> readUsers) {
         Shards real = Shards.of(cluster.client());
         Shards changed = new Shards() {
             @Override
             public AccessRules users(Duration timeout) {
-                return real.users(timeout);
+                return readUsers.apply(real.users(timeout));
             }
 
             @Override
