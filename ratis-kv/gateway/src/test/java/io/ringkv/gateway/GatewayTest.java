@@ -48,7 +48,7 @@ final class GatewayTest {
                 GatewayConfig.of(config),
                 new Gateway.Owner(
                         HOST, base, false, 1 << 28, loops, new ShardMapPublisher(), new Health(), ProcessTls.OFF),
-                new AccessControl(directory, true, NanoClock.system(), InstantSource.system()));
+                new AccessControl(directory, false, () -> {}, true, NanoClock.system(), InstantSource.system()));
     }
 
     @Test

@@ -5,8 +5,10 @@ import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Requirement;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.file.DurableFiles;
+import io.ringkv.process.DataDirectory;
 import io.ringkv.process.Threads;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
@@ -43,7 +45,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: a server that restarts never serves unchecked while authentication is enabled. The managers enable it
  * only after every server has stored rules with an admin. A server that starts with such rules, still disabled, may
- * have missed that change, so it waits for a manager. So does one that cannot read its rules.
+ * have missed that change, so it waits for a manager. So does any process whose rules are damaged or
+ * have gone missing.
  */
 public final class AccessControl implements SignIn, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
@@ -52,6 +55,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
     private static final long AUDIT_FILE_BYTES = 16 << 20;
 
     private final Path directory;
+    private final Runnable recordStored;
     private final ExecutorService hasher = worker("password-hash", HASHES_QUEUED_MAX);
     private final ExecutorService auditWriter = worker("audit-log", AUDIT_QUEUED_MAX);
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -64,8 +68,25 @@ public final class AccessControl implements SignIn, AutoCloseable {
     private volatile boolean isCurrent;
 
     /** Reads the rules in a data directory. */
-    public AccessControl(Path directory, boolean isServer, NanoClock clock, InstantSource wallClock) {
+    public AccessControl(DataDirectory<?> directory, boolean isServer, NanoClock clock, InstantSource wallClock) {
+        this(directory.path(), directory.hasAccessRules(), directory::recordAccessRules, isServer, clock, wallClock);
+    }
+
+    /**
+     * Reads the rules in any directory.
+     *
+     * @param wereStored whether {@code recordStored} has ever run
+     * @param recordStored records outside the rules' file that this file must exist
+     */
+    public AccessControl(
+            Path directory,
+            boolean wereStored,
+            Runnable recordStored,
+            boolean isServer,
+            NanoClock clock,
+            InstantSource wallClock) {
         this.directory = directory;
+        this.recordStored = recordStored;
         this.authenticator = new Authenticator(hasher, clock);
         this.audit = new AuditLog(directory, AUDIT_FILE_BYTES, auditWriter, wallClock, clock);
         try {
@@ -73,10 +94,13 @@ public final class AccessControl implements SignIn, AutoCloseable {
             policy = new Policy(stored);
             storedVersion = stored.getVersion();
             isCurrent = !isServer || !AccessChanges.hasAdmin(stored);
-        } catch (NoSuchFileException e) {
-            isCurrent = true;
         } catch (IOException e) {
-            LOG.warn("event=access-rules-unusable reason=\"{}\" advice=\"A manager will send them again\"", e);
+            isCurrent = e instanceof NoSuchFileException && !wereStored;
+            if (!isCurrent) {
+                LOG.warn(
+                        "event=access-rules-unusable reason=\"{}\" advice=\"A manager will send them again\"",
+                        e.toString());
+            }
         }
     }
 
@@ -118,24 +142,30 @@ public final class AccessControl implements SignIn, AutoCloseable {
     public boolean store() {
         synchronized (storing) {
             AccessRules rules = policy.rules();
-            if (rules.getVersion() == storedVersion) {
-                return true;
-            }
-            closeDirectoryToOthers();
-            Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
             try {
-                try (FileChannel channel = openPrivate(temporary, StandardOpenOption.TRUNCATE_EXISTING)) {
-                    Channels.newOutputStream(channel).write(AccessRulesFile.encode(rules));
-                    channel.force(true);
+                if (rules.getVersion() != storedVersion) {
+                    write(rules);
                 }
-                DurableFiles.publish(temporary, directory.resolve(AccessRulesFile.NAME));
+                if (rules.getVersion() > 0) {
+                    recordStored.run();
+                }
                 storedVersion = rules.getVersion();
                 return true;
-            } catch (IOException e) {
-                LOG.warn("event=access-rules-not-stored version={} reason=\"{}\"", rules.getVersion(), e);
+            } catch (IOException | RingKvException e) {
+                LOG.warn("event=access-rules-not-stored version={} reason=\"{}\"", rules.getVersion(), e.toString());
                 return false;
             }
         }
+    }
+
+    private void write(AccessRules rules) throws IOException {
+        closeDirectoryToOthers();
+        Path temporary = directory.resolve(AccessRulesFile.NAME + ".new");
+        try (FileChannel channel = openPrivate(temporary, StandardOpenOption.TRUNCATE_EXISTING)) {
+            Channels.newOutputStream(channel).write(AccessRulesFile.encode(rules));
+            channel.force(true);
+        }
+        DurableFiles.publish(temporary, directory.resolve(AccessRulesFile.NAME));
     }
 
     /** Ratis and the stores create files by the umask, and a manager's log has the same secrets as the rules. */

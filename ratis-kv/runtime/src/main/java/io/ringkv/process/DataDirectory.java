@@ -36,6 +36,8 @@ public final class DataDirectory<I> implements AutoCloseable {
     /** The only files allowed in a directory without an identity, which is written right after the lock is taken. */
     private static final List<String> BEFORE_IDENTITY = List.of("lock", IDENTITY, IDENTITY + ".new");
 
+    private static final String ACCESS_RULES_KEY = "access-rules";
+
     private final Path path;
     private final IdentityFormat<I> format;
     private final DirectoryLock lock;
@@ -44,7 +46,9 @@ public final class DataDirectory<I> implements AutoCloseable {
     /** The format of the identity file, which is the highest feature level that the directory may hold. */
     private volatile int level;
 
-    private record Stored<I>(I identity, int level) {}
+    private volatile boolean hasAccessRules;
+
+    private record Stored<I>(I identity, int level, boolean hasAccessRules) {}
 
     private DataDirectory(Path path, IdentityFormat<I> format, DirectoryLock lock, Stored<I> stored) {
         this.path = path;
@@ -52,6 +56,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         this.lock = lock;
         this.identity = stored.identity();
         this.level = stored.level();
+        this.hasAccessRules = stored.hasAccessRules();
     }
 
     /**
@@ -105,9 +110,9 @@ public final class DataDirectory<I> implements AutoCloseable {
         if (Files.exists(file)) {
             return read(path, file, format);
         }
-        I minted = fresh.get();
-        write(file, format, FeatureLevel.LOWEST, minted);
-        return new Stored<>(minted, FeatureLevel.LOWEST);
+        Stored<I> minted = new Stored<>(fresh.get(), FeatureLevel.LOWEST, false);
+        write(file, format, minted);
+        return minted;
     }
 
     private static <I> Stored<I> read(Path path, Path file, IdentityFormat<I> format) throws IOException {
@@ -118,7 +123,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
         try {
             IdentityLines lines = IdentityText.read(text);
-            return new Stored<>(format.read(lines), IdentityText.formatOf(lines));
+            return new Stored<>(format.read(lines), IdentityText.formatOf(lines), lines.find(ACCESS_RULES_KEY) != null);
         } catch (IllegalArgumentException e) {
             throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
                     .sentence("The identity of the " + format.kind() + " in " + path + " cannot be read")
@@ -130,8 +135,12 @@ public final class DataDirectory<I> implements AutoCloseable {
         }
     }
 
-    private static <I> void write(Path file, IdentityFormat<I> format, int level, I identity) throws IOException {
-        String text = IdentityText.write(format.kind(), level, format.write(identity));
+    private static <I> void write(Path file, IdentityFormat<I> format, Stored<I> stored) throws IOException {
+        IdentityLines lines = format.write(stored.identity());
+        String text = IdentityText.write(
+                format.kind(),
+                stored.level(),
+                stored.hasAccessRules() ? lines.with(ACCESS_RULES_KEY, "stored") : lines);
         DurableFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
@@ -190,7 +199,7 @@ public final class DataDirectory<I> implements AutoCloseable {
         if (newer.equals(identity)) {
             return;
         }
-        replace(level, newer);
+        replace(new Stored<>(newer, level, hasAccessRules));
     }
 
     /**
@@ -203,19 +212,38 @@ public final class DataDirectory<I> implements AutoCloseable {
         // A level that this release does not know is never applied, and recording it would lock this release out.
         if (required > level && required <= FeatureLevel.HIGHEST) {
             synchronized (this) {
-                replace(Math.max(level, required), identity);
+                replace(new Stored<>(identity, Math.max(level, required), hasAccessRules));
             }
         }
     }
 
-    private void replace(int newLevel, I newer) {
+    /** Whether access rules were ever stored here. The identity file says so, because no process starts without it. */
+    public boolean hasAccessRules() {
+        return hasAccessRules;
+    }
+
+    /**
+     * Records durably that access rules are stored here. Cheap if that is already recorded. May be called from any thread.
+     *
+     * @throws RingKvException {@code DATA_DIRECTORY_UNREADABLE} if it cannot be written
+     */
+    public void recordAccessRules() {
+        if (!hasAccessRules) {
+            synchronized (this) {
+                replace(new Stored<>(identity, level, true));
+            }
+        }
+    }
+
+    private void replace(Stored<I> newer) {
         try {
-            write(path.resolve(IDENTITY), format, newLevel, newer);
+            write(path.resolve(IDENTITY), format, newer);
         } catch (IOException e) {
             throw unreadable(path, e);
         }
-        identity = newer;
-        level = newLevel;
+        identity = newer.identity();
+        level = newer.level();
+        hasAccessRules = newer.hasAccessRules();
     }
 
     /** Releases the lock on the directory. */

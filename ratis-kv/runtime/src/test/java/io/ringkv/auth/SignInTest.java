@@ -172,7 +172,7 @@ final class SignInTest {
     }
 
     private AccessControl server(Path directory) {
-        return new AccessControl(directory, true, clock, InstantSource.fixed(Instant.EPOCH));
+        return new AccessControl(directory, false, () -> {}, true, clock, InstantSource.fixed(Instant.EPOCH));
     }
 
     @Test

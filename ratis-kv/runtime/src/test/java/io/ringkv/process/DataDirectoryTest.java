@@ -3,12 +3,18 @@ package io.ringkv.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.auth.AccessControl;
+import io.ringkv.auth.rules.Rights;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.rpc.AccessRules;
+import io.ringkv.rpc.support.AccessRulesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +42,43 @@ class DataDirectoryTest {
         }
 
         assertThat(openAndClose(root, "another")).isEqualTo("hello again: to all");
+    }
+
+    @Test
+    void aProcessWhoseAccessRulesAreMissingWaitsOnlyIfItOnceHadSome() throws Exception {
+        for (int start = 0; start < 2; start++) {
+            try (DataDirectory<String> directory = open();
+                    AccessControl access = accessOf(directory)) {
+                assertThat(access.anonymous(null).rights(null)).isSameAs(Rights.UNCHECKED);
+                assertThat(access.store()).isTrue();
+            }
+        }
+        AccessRules rules =
+                AccessRules.newBuilder().setVersion(1).setEnabled(true).build();
+        try (DataDirectory<String> directory = open();
+                AccessControl access = accessOf(directory)) {
+            access.enforce(rules);
+            assertThat(access.store()).isTrue();
+            directory.store("hello again");
+            directory.requireLevel(2);
+        }
+
+        Files.delete(root.resolve(AccessRulesFile.NAME));
+
+        try (DataDirectory<String> directory = open();
+                AccessControl access = accessOf(directory)) {
+            assertThatThrownBy(() -> access.anonymous(null).rights(null)).hasMessageContaining("STARTING");
+            assertThat(access.storedVersion())
+                    .as("so that a manager sends them")
+                    .isZero();
+
+            access.enforce(rules);
+            assertThatThrownBy(() -> access.anonymous(null).rights(null)).hasMessageContaining("UNAUTHENTICATED");
+        }
+    }
+
+    private static AccessControl accessOf(DataDirectory<String> directory) {
+        return new AccessControl(directory, true, () -> 0, InstantSource.fixed(Instant.EPOCH));
     }
 
     @Test

@@ -132,7 +132,7 @@ public final class ManagerProcess implements AutoCloseable {
                 () -> ManagerIdentity.fresh(newManagerId(random))));
         Quarantine.begin(directory, directory.resolve(LOG_DIRECTORY), () -> newManagerId(random));
         this.losses = LossReports.open(directory.path());
-        this.access = closing.add(new AccessControl(directory.path(), false, clock, wallClock));
+        this.access = closing.add(new AccessControl(directory, false, clock, wallClock));
         this.selfDescription = new ManagerSelfDescription(directory, config.label(), this::self, losses, clock);
         ManagerRecord known = directory.identity().record();
         if (directory.identity().bootstrapRecord() != null) {

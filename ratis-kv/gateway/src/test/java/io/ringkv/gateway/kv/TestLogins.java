@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 
 /** Logins of a cluster that has no users. */
 public final class TestLogins {
-    private static final AccessControl NO_USERS =
-            new AccessControl(Path.of("no-such-directory"), false, NanoClock.system(), InstantSource.system());
+    private static final AccessControl NO_USERS = new AccessControl(
+            Path.of("no-such-directory"), false, () -> {}, false, NanoClock.system(), InstantSource.system());
 
     private TestLogins() {}
 

@@ -154,7 +154,7 @@ public final class ServerProcess implements AutoCloseable {
         this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
         this.directory = closing.add(DataDirectory.open(
                 config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
-        this.access = closing.add(new AccessControl(directory.path(), true, clock, wallClock));
+        this.access = closing.add(new AccessControl(directory, true, clock, wallClock));
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
