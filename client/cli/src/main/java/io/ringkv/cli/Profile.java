@@ -3,10 +3,10 @@ package io.ringkv.cli;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.text.DurationText;
+import io.ringkv.common.text.TextEncoding;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,9 +75,7 @@ record Profile(String endpoints, @Nullable Duration timeout, Map<String, String>
             if (bytes.length > FILE_BYTES_MAX) {
                 throw invalid(file.toString(), "It is larger than " + FILE_BYTES_MAX + " bytes");
             }
-            // In UTF-8, only the byte order mark of UTF-16 begins with 0xfe or 0xff.
-            boolean utf16 = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
-            return new String(bytes, utf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8).replace("\ufeff", "");
+            return TextEncoding.decode(bytes);
         } catch (IOException e) {
             throw new RingKvException(ErrorCode.CONFIG_FILE_UNREADABLE, "The profile " + file + " cannot be read", e);
         }

@@ -1,5 +1,9 @@
 package io.ringkv.cli;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,9 +12,11 @@ import io.ringkv.client.RingKvClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -58,6 +64,25 @@ final class CredentialOptionsTest {
                 .contains(Credentials.password("bob", " two words "));
         assertThatThrownBy(() -> resolve(ann, "--user", "bob")).hasMessageContaining("A password is needed");
         assertThatThrownBy(() -> resolve(Map.of("RINGKV_TOKEN", "hunter2"))).hasMessageNotContaining("hunter2");
+    }
+
+    @Test
+    void readsASecretHoweverItWasSavedOrSaysWhyNot() throws IOException {
+        Path file = home.resolve("secret");
+        String[] flags = {"--user", "ann", "--password-file", file.toString()};
+        for (Charset charset : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+            for (String text : List.of("gr\u00fc\u00df dich", "\uFEFF\r\ngr\u00fc\u00df dich\r\n \r\n")) {
+                Files.writeString(file, text, charset);
+                assertThat(resolve(Map.of(), flags)).contains(Credentials.password("ann", "gr\u00fc\u00df dich"));
+            }
+        }
+
+        Files.writeString(file, "gr\u00fc\u00df dich", ISO_8859_1);
+        assertThatThrownBy(() -> resolve(Map.of(), flags)).hasMessageContaining("is not text in UTF-8");
+        Files.writeString(file, "one\ntwo\n");
+        assertThatThrownBy(() -> resolve(Map.of(), flags)).hasMessageContaining("exactly one line");
+        Files.writeString(file, "x".repeat(9_000));
+        assertThatThrownBy(() -> resolve(Map.of(), flags)).hasMessageContaining("larger than");
     }
 
     @Test

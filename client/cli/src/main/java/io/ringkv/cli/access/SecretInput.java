@@ -3,13 +3,13 @@ package io.ringkv.cli.access;
 import io.ringkv.cli.CliContext;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.List;
 
 /** Reads passwords and tokens. No message shows what was read. */
 public final class SecretInput {
@@ -17,31 +17,30 @@ public final class SecretInput {
 
     private SecretInput() {}
 
-    /** The one line of a file, without its line end; {@code -} is standard input. */
+    /**
+     * The one line of a file that is not blank; {@code -} is standard input. Spaces around it are kept, because they may
+     * belong to a password.
+     */
     public static String read(String file, CliContext context) {
         String source = file.equals("-") ? "Standard input" : "The file " + file;
-        String text;
-        try {
-            byte[] bytes;
-            if (file.equals("-")) {
-                bytes = context.in().readNBytes(BYTES_MAX);
-            } else {
-                try (InputStream in = Files.newInputStream(Path.of(file))) {
-                    bytes = in.readNBytes(BYTES_MAX);
-                }
-            }
-            text = StandardCharsets.UTF_8
-                    .newDecoder()
-                    .decode(ByteBuffer.wrap(bytes))
-                    .toString();
+        byte[] bytes;
+        try (InputStream opened = file.equals("-") ? null : Files.newInputStream(Path.of(file))) {
+            bytes = (opened == null ? context.in() : opened).readNBytes(BYTES_MAX + 1);
         } catch (IOException | InvalidPathException e) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, source + " cannot be read as UTF-8 text", e);
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, source + " cannot be read", e);
         }
-        String line = text.replaceFirst("^\\uFEFF", "").replaceFirst("[\\r\\n]+\\z", "");
-        if (line.lines().count() != 1) {
+        if (bytes.length > BYTES_MAX) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, source + " is larger than " + BYTES_MAX + " bytes");
+        }
+        String text = TextEncoding.decode(bytes);
+        if (text.contains("\uFFFD") || text.contains("\0")) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, source + " is not text in UTF-8 or UTF-16");
+        }
+        List<String> lines = text.lines().filter(line -> !line.isBlank()).toList();
+        if (lines.size() != 1) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, source + " must have exactly one line");
         }
-        return line;
+        return lines.get(0);
     }
 
     /** Asks on the terminal, without echo. */

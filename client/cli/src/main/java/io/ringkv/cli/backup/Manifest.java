@@ -9,6 +9,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.text.TextEncoding;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -86,20 +87,19 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
     }
 
     /**
-     * Reads a manifest, also one whose line ends or surrounding white space were changed when it was copied as text.
+     * Reads a manifest, also one whose encoding, line ends or surrounding white space were changed when it was copied as text.
      *
      * @param file named in errors
      * @throws RingKvException {@code BACKUP_DAMAGED} or {@code BACKUP_UNSUPPORTED}
      */
     static Manifest decode(byte[] bytes, Path file) {
-        List<String> lines = new String(bytes, UTF_8)
-                .replaceFirst("^\uFEFF", "")
+        List<String> lines = TextEncoding.decode(bytes)
                 .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty())
                 .toList();
         if (lines.isEmpty() || !lines.get(0).startsWith(MAGIC)) {
-            throw BackupFiles.damaged(file, "it is not UTF-8 text that starts with \"" + MAGIC.strip() + "\"");
+            throw BackupFiles.damaged(file, "it is not text that starts with \"" + MAGIC.strip() + "\"");
         }
         List<String> body = lines.subList(0, lines.size() - 1);
         if (!lines.get(body.size()).equals(CHECKSUM + checksum(body))) {

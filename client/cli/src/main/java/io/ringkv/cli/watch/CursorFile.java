@@ -3,10 +3,10 @@ package io.ringkv.cli.watch;
 import io.ringkv.client.WatchCursor;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -49,7 +49,7 @@ final class CursorFile {
 
     private static Optional<WatchCursor> read(Path path) throws IOException {
         try (InputStream in = Files.newInputStream(path)) {
-            String text = new String(in.readNBytes(BYTES_MAX), StandardCharsets.UTF_8);
+            String text = TextEncoding.decode(in.readNBytes(BYTES_MAX));
             return text.isBlank() ? Optional.empty() : Optional.of(WatchCursor.parse(text));
         } catch (RingKvException malformed) {
             throw RingKvException.builder(ErrorCode.CURSOR_INVALID)

@@ -17,6 +17,7 @@ import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -215,6 +216,16 @@ final class BackupFormatTest {
         copyFixture();
         Path manifest = directory.resolve(Manifest.FILE);
         Files.writeString(manifest, "\uFEFF" + Files.readString(manifest).replace("\n", lineEnd));
+
+        assertThat(Backup.check(directory, SILENT).manifest())
+                .isEqualTo(Backup.check(FORMAT_1, SILENT).manifest());
+    }
+
+    @Test
+    void readsAManifestThatWasSavedAsUtf16() throws IOException {
+        copyFixture();
+        Path manifest = directory.resolve(Manifest.FILE);
+        Files.writeString(manifest, "\uFEFF" + Files.readString(manifest), StandardCharsets.UTF_16LE);
 
         assertThat(Backup.check(directory, SILENT).manifest())
                 .isEqualTo(Backup.check(FORMAT_1, SILENT).manifest());

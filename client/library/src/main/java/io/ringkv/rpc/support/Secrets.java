@@ -3,9 +3,9 @@ package io.ringkv.rpc.support;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.Sha256;
 import io.ringkv.rpc.PasswordHash;
 import java.security.GeneralSecurityException;
-import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.util.Base64;
 import javax.crypto.SecretKeyFactory;
@@ -60,11 +60,7 @@ public final class Secrets {
 
     /** The SHA-256. */
     public static ByteString digest(ByteString bytes) {
-        try {
-            return ByteString.copyFrom(MessageDigest.getInstance("SHA-256").digest(bytes.toByteArray()));
-        } catch (GeneralSecurityException e) {
-            throw new IllegalStateException("every Java runtime has SHA-256", e);
-        }
+        return ByteString.copyFrom(Sha256.of(bytes.toByteArray()));
     }
 
     /** Bytes that cannot be guessed. */

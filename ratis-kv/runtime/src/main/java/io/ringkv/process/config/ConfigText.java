@@ -1,10 +1,10 @@
 package io.ringkv.process.config;
 
+import io.ringkv.common.text.TextEncoding;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
@@ -32,7 +32,7 @@ record ConfigText(String content, Charset charset) {
         if (startsWith(bytes, 0x1f, 0x8b)) {
             bytes = readAll(new GZIPInputStream(new ByteArrayInputStream(bytes)));
         }
-        Charset charset = charsetOf(bytes);
+        Charset charset = TextEncoding.of(bytes);
         String text = new String(bytes, charset);
         String content = (text.startsWith("\ufeff") ? text.substring(1) : text)
                 .lines()
@@ -49,16 +49,6 @@ record ConfigText(String content, Charset charset) {
             }
             return bytes;
         }
-    }
-
-    /** By the byte order mark, or by the zero byte of a first character in ASCII, as YAML 1.2 specifies. */
-    private static Charset charsetOf(byte[] bytes) {
-        if (startsWith(bytes, 0xfe, 0xff) || (bytes.length > 1 && bytes[0] == 0)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        return startsWith(bytes, 0xff, 0xfe) || (bytes.length > 1 && bytes[1] == 0)
-                ? StandardCharsets.UTF_16LE
-                : StandardCharsets.UTF_8;
     }
 
     private static boolean startsWith(byte[] bytes, int first, int second) {
