@@ -60,10 +60,10 @@ final class LockAcquisition {
 
     /** A waiter has no lease, so none can end while it waits. */
     private CompletableFuture<Void> attempt() {
-        return client.get(name, ReadOptions.defaults().withMetadataOnly(true))
+        return client.get(name, ReadOptions.defaults().withTimeout(options.timeout()).withMetadataOnly(true))
                 .thenCompose(holder -> holder.entry().isPresent()
                         ? Calls.done(false)
-                        : client.leases().open(options.ttl()).thenCompose(this::create))
+                        : leases().open(options.ttl()).thenCompose(this::create))
                 .thenAccept(acquired -> run(this::awaitChange));
     }
 
@@ -72,11 +72,11 @@ final class LockAcquisition {
                         name,
                         Expectation.absent(),
                         options.value(),
-                        WriteOptions.defaults().withLease(lease.id()))
+                        WriteOptions.defaults().withTimeout(options.timeout()).withLease(lease.id()))
                 .thenCompose(created -> !created.applied()
                         ? Calls.done(false)
                         // The lease may have ended while the key was being created.
-                        : client.leases().renew(lease.id()).thenApply(ttl -> hold(lease, created.revision())))
+                        : leases().renew(lease.id()).thenApply(ttl -> hold(lease, created.revision())))
                 .whenComplete((held, failure) -> {
                     if (failure != null || !held) {
                         var unused = lease.revoke();
@@ -114,11 +114,15 @@ final class LockAcquisition {
 
     /** The key may have been released before the watch began, so another attempt follows. */
     private CompletableFuture<Void> rewatch() {
-        return client.watch(WatchRequest.key(name)).thenAccept(started -> {
+        return client.watch(WatchRequest.key(name).withTimeout(options.timeout())).thenAccept(started -> {
             closeWatch();
             watch = started;
             run(this::attempt);
         });
+    }
+
+    private Leases leases() {
+        return client.leases().withTimeout(options.timeout());
     }
 
     private boolean hasTimeLeft() {

@@ -13,32 +13,39 @@ import java.util.concurrent.TimeUnit;
  * @param value the value of the lock's key while it is held, such as the holder's address; default empty
  * @param ttl how long the lock outlives a holder that has stopped renewing it; 5 s to 1 h, default 15 s
  * @param maxWait how long to wait for another holder; zero to try once. By default there is no limit
+ * @param timeout the timeout of each request while acquiring the lock; default 5 s
  */
-public record LockOptions(Bytes value, Duration ttl, Optional<Duration> maxWait) {
-    /** @throws RingKvException VALUE_TOO_LARGE or TTL_INVALID */
+public record LockOptions(Bytes value, Duration ttl, Optional<Duration> maxWait, Duration timeout) {
+    /** @throws RingKvException if the value is too large, or the TTL or the timeout is out of bounds */
     public LockOptions {
         LimitChecks.checkValueLength(value.size());
         LimitChecks.checkLeaseMillis(TimeUnit.MILLISECONDS.convert(ttl));
         Objects.requireNonNull(maxWait, "maxWait");
+LimitChecks.checkRequestTimeoutMillis(TimeUnit.MILLISECONDS.convert(timeout));
     }
 
     /** Returns the default options. */
     public static LockOptions defaults() {
-        return new LockOptions(Bytes.empty(), Leases.DEFAULT_TTL, Optional.empty());
+        return new LockOptions(Bytes.empty(), Leases.DEFAULT_TTL, Optional.empty(), Calls.DEFAULT_TIMEOUT);
     }
 
     /** Returns a copy with the given value. */
     public LockOptions withValue(Bytes changed) {
-        return new LockOptions(changed, ttl, maxWait);
+        return new LockOptions(changed, ttl, maxWait, timeout);
     }
 
     /** Returns a copy with the given TTL. */
     public LockOptions withTtl(Duration changed) {
-        return new LockOptions(value, changed, maxWait);
+        return new LockOptions(value, changed, maxWait, timeout);
     }
 
     /** Returns a copy with the given limit for waiting. */
     public LockOptions withMaxWait(Duration changed) {
-        return new LockOptions(value, ttl, Optional.of(changed));
+        return new LockOptions(value, ttl, Optional.of(changed), timeout);
+    }
+
+    /** Returns a copy with the given timeout for each request. */
+    public LockOptions withTimeout(Duration changed) {
+        return new LockOptions(value, ttl, maxWait, changed);
     }
 }

@@ -74,7 +74,7 @@ final class PausedLockHolderIT {
         String ringkv = ClusterProcesses.LAUNCHER.toString();
         List<String> words = new ArrayList<>(List.of(ringkv, "lock", "job", "--ttl", ttl, "--value", name));
         words.addAll(
-                List.of("--endpoints", cluster.endpoints(), "--", "sh", "-c", SCRIPT, ringkv, name, wake.toString()));
+                List.of("--timeout", "1m", "--endpoints", cluster.endpoints(), "--", "sh", "-c", SCRIPT, ringkv, name, wake.toString()));
         return CommandRun.start(root, Map.of(), words);
     }
 
