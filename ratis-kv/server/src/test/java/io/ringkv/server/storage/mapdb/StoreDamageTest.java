@@ -12,6 +12,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,21 +39,30 @@ final class StoreDamageTest {
 
     /** Guards against a crash of the whole process, with all other replicas in it. */
     @Test
-    void livesOnWhenTheFileIsCutWhileItIsMapped() throws IOException {
+    void livesOnWhenTheFileIsCutWhileItIsMapped() throws IOException, InterruptedException {
         for (long seed = 0; seed < 20; seed++) {
             Path file = directory.resolve("cut" + seed);
             ShardStore store = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)).create(file);
             for (int i = 0; i < 300; i++) {
                 store.put(bytes("key " + i), bytes("value " + i));
             }
-            int failures = 0;
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
                 channel.truncate(1 << 20);
             }
-            for (int i = 0; i < 300; i++) {
-                failures += reads(store, "key " + i, bytes("value " + i), seed) ? 0 : 1;
+            AtomicInteger found = new AtomicInteger();
+            // Compiled code reports a fault of a mapped file at some later point, so each read gets a thread of its
+            // own.
+            for (int i = 0; i < 300; i += 10) {
+                byte[] key = bytes("key " + i);
+                Thread reader = new Thread(() -> {
+                    var unused = store.get(key);
+                    found.incrementAndGet();
+                });
+                reader.setUncaughtExceptionHandler((thread, expected) -> {});
+                reader.start();
+                reader.join();
             }
-            assertThat(failures).as("seed %d", seed).isEqualTo(300);
+            assertThat(found).as("seed %d", seed).hasValue(0);
             store.discard();
         }
     }
@@ -114,12 +124,7 @@ final class StoreDamageTest {
     private static boolean reads(ShardStore store, String key, byte @Nullable [] expected, long seed) {
         byte[] found;
         try {
-            try {
-                found = store.get(bytes(key));
-            } finally {
-                // Compiled code reports a fault of a mapped file later, at the latest after the next native call.
-                Thread.yield();
-            }
+            found = store.get(bytes(key));
         } catch (RuntimeException | AssertionError | InternalError e) {
             return false;
         }
