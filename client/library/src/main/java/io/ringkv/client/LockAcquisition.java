@@ -60,7 +60,9 @@ final class LockAcquisition {
 
     /** A waiter has no lease, so none can end while it waits. */
     private CompletableFuture<Void> attempt() {
-        return client.get(name, ReadOptions.defaults().withTimeout(options.timeout()).withMetadataOnly(true))
+        return client.get(
+                        name,
+                        ReadOptions.defaults().withTimeout(options.timeout()).withMetadataOnly(true))
                 .thenCompose(holder -> holder.entry().isPresent()
                         ? Calls.done(false)
                         : leases().open(options.ttl()).thenCompose(this::create))
@@ -114,11 +116,12 @@ final class LockAcquisition {
 
     /** The key may have been released before the watch began, so another attempt follows. */
     private CompletableFuture<Void> rewatch() {
-        return client.watch(WatchRequest.key(name).withTimeout(options.timeout())).thenAccept(started -> {
-            closeWatch();
-            watch = started;
-            run(this::attempt);
-        });
+        return client.watch(WatchRequest.key(name).withTimeout(options.timeout()))
+                .thenAccept(started -> {
+                    closeWatch();
+                    watch = started;
+                    run(this::attempt);
+                });
     }
 
     private Leases leases() {

@@ -21,7 +21,7 @@ public record LockOptions(Bytes value, Duration ttl, Optional<Duration> maxWait,
         LimitChecks.checkValueLength(value.size());
         LimitChecks.checkLeaseMillis(TimeUnit.MILLISECONDS.convert(ttl));
         Objects.requireNonNull(maxWait, "maxWait");
-LimitChecks.checkRequestTimeoutMillis(TimeUnit.MILLISECONDS.convert(timeout));
+        LimitChecks.checkRequestTimeoutMillis(TimeUnit.MILLISECONDS.convert(timeout));
     }
 
     /** Returns the default options. */

@@ -46,6 +46,11 @@ public record DriverLimits(
         return addMillis + dataBytes / SLOWEST_COPY_BYTES_PER_MILLI;
     }
 
+    /** How long a split waits for the voters to copy half of so much data. */
+    long copyMillis(long dataBytes) {
+        return stepMillis + dataBytes / SLOWEST_COPY_BYTES_PER_MILLI;
+    }
+
     /** The same with other times after which steps are aborted. */
     public DriverLimits withTimeouts(long newStepMillis, long newAddMillis) {
         return new DriverLimits(

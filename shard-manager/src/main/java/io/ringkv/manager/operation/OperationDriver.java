@@ -100,7 +100,11 @@ public final class OperationDriver {
             // election.
             return act;
         }
-        long most = operation.step() == OperationStep.ADD ? limits.addMillis(dataBytes()) : limits.stepMillis();
+        long most = switch (operation.step()) {
+            case ADD -> limits.addMillis(dataBytes());
+            case SPLIT -> limits.copyMillis(dataBytes()) + limits.stepMillis();
+            default -> limits.stepMillis();
+        };
         return elapsedMillis < most ? act : undo(UndoGoal.RETRY, tooLong(most, act));
     }
 
@@ -261,6 +265,15 @@ public final class OperationDriver {
         }
         if (leader.isFencedPast(operation)) {
             return overtaken(leader.fenceEpoch());
+        }
+        // A copy only shortens the pause, so the split does not fail for the lack of one.
+        for (ServerId voter : committed.voters()) {
+            ReplicaObservation replica = seen.replicas().get(voter);
+            if (replica != null
+                    && replica.copiedEpoch() != operation.epoch()
+                    && elapsedMillis < limits.copyMillis(dataBytes())) {
+                return new OperationAction.Wait(seen.name(voter) + " to copy the lower half");
+            }
         }
         String unfit = fitness.flawOfSplit(leader);
         return unfit != null

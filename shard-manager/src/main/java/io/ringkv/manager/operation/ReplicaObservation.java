@@ -10,6 +10,7 @@ import java.util.Objects;
  * @param isGone the server is DOWN or was removed
  * @param ledgerState what its ledger says
  * @param ledgerEpoch highest replica epoch its ledger has
+ * @param copiedEpoch the epoch of the last split that need not wait for its copy
  * @param isOpen its division is starting or running
  * @param isFitToLead it has applied what is committed, since its server last started, and that server does not stop
  * @param failure why the replica does not serve; empty if it does
@@ -20,6 +21,7 @@ public record ReplicaObservation(
         boolean isGone,
         ReportedLedgerState ledgerState,
         long ledgerEpoch,
+        long copiedEpoch,
         boolean isOpen,
         boolean isFitToLead,
         String failure) {

@@ -209,6 +209,7 @@ final class ScriptedShard {
                             gone.contains(server),
                             ledgerState,
                             epochs.getOrDefault(server, 0L),
+                            0,
                             isOpen,
                             isOpen && !replaying.contains(server),
                             failed.contains(server) ? "a full disk" : ""));

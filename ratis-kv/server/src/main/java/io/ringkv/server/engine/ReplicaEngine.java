@@ -10,6 +10,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardApplier;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.ReplicaDirectory;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.snapshot.SnapshotContents;
@@ -54,6 +55,7 @@ final class ReplicaEngine implements ShardEngine {
     private ShardState state;
     private ShardApplier applier;
     private byte[] configuration;
+    private @Nullable ChangedKeys tracked;
     private volatile boolean paused;
     private volatile boolean closed;
 
@@ -107,6 +109,9 @@ final class ReplicaEngine implements ShardEngine {
                 visible.publish(newest);
                 state.transactions().publishReleases();
                 layers.write(applied.changes());
+                if (tracked != null) {
+                    tracked.note(applied.changes());
+                }
                 // Watches read the newest changes from the heap, even if the write buffer had no room for them.
                 visible.rearrange(state.control().getHistoryOn() ? newest : newest.settled());
                 ShardMeta meta = state.meta();
@@ -274,6 +279,7 @@ final class ReplicaEngine implements ShardEngine {
             paused = true;
             visible.close();
             snapshots.forget();
+            tracked = null;
             directory.removeMarker();
             replaceBy(snapshot);
             paused = false;
@@ -332,6 +338,18 @@ final class ReplicaEngine implements ShardEngine {
         lock.lock();
         try {
             configuration = newConfiguration.clone();
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    @Override
+    public @Nullable ChangedKeys trackChanges(@Nullable ChangedKeys next) {
+        lock.lock();
+        try {
+            ChangedKeys previous = tracked;
+            tracked = next;
+            return previous;
         } finally {
             lock.unlock();
         }

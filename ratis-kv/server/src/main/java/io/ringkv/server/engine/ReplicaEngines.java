@@ -12,6 +12,9 @@ import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +27,7 @@ public final class ReplicaEngines implements ShardEngines {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaEngines.class);
 
     private final Services services;
+    private final Map<Path, Prebuilt> offered = new ConcurrentHashMap<>();
 
     /**
      * Services shared by all engines of a server.
@@ -81,6 +85,16 @@ public final class ReplicaEngines implements ShardEngines {
             throws IOException {
         Identity identity = new Identity(shard, incarnation);
         ReplicaDirectory files = ReplicaDirectory.open(directory);
+        Prebuilt prebuilt = offered.remove(directory);
+        if (prebuilt != null) {
+            StoreHandle store = services.handle(prebuilt.store(), prebuilt.file());
+            if (Files.exists(prebuilt.file()) && known.test(prebuilt.position())) {
+                LOG.info("event=engine-opened shard={} incarnation={} state=prebuilt", shard, incarnation);
+                return new ReplicaEngine(
+                        identity, services, files, store, prebuilt.position(), prebuilt.state(), new byte[0]);
+            }
+            prebuilt.store().discard();
+        }
         ReplicaEngine kept = openKept(identity, files, known);
         if (kept != null) {
             return kept;
@@ -126,6 +140,16 @@ public final class ReplicaEngines implements ShardEngines {
                 marker.position(),
                 marker.state(),
                 marker.configuration());
+    }
+
+    @Override
+    public StoreProvider stores() {
+        return services.stores();
+    }
+
+    @Override
+    public void offer(Prebuilt prebuilt) {
+        offered.put(Objects.requireNonNull(prebuilt.file().getParent()), prebuilt);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.ringkv.server.engine;
 
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.split.ChangedKeys;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -103,6 +104,16 @@ public interface ShardEngine extends AutoCloseable {
      * @param configuration opaque bytes that are stored with each snapshot
      */
     void configure(byte[] configuration);
+
+    /**
+     * Notes the changes of all later entries in this set, or nowhere if it is null. May be called from any thread.
+     *
+     * @return the previous set, which has the changes of all entries that are visible; null if there was none, or if a
+     *     snapshot has been loaded since
+     */
+    default @Nullable ChangedKeys trackChanges(@Nullable ChangedKeys next) {
+        return null;
+    }
 
     /** Sizes and digest, for reports. */
     EngineStats stats();

@@ -2,6 +2,9 @@ package io.ringkv.server.engine;
 
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Predicate;
@@ -33,4 +36,19 @@ public interface ShardEngines {
      * check whether the log or a snapshot still holds that position.
      */
     Position closedAt(Path directory) throws IOException;
+
+    /** Creates stores of the kind that these engines use. */
+    StoreProvider stores();
+
+    /**
+     * An open store that was filled together with a snapshot, and holds the same state.
+     *
+     * @param file the store's file, in the directory of the engine
+     */
+    record Prebuilt(Path file, ShardStore store, Position position, ShardState state) {}
+
+    /** Lets the next {@link #open} of the store's directory start with it, so that the snapshot need not be loaded. */
+    default void offer(Prebuilt prebuilt) {
+        prebuilt.store().discard();
+    }
 }

@@ -3,9 +3,9 @@ package io.ringkv.server.frontend;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
-import io.ringkv.server.query.ChildSnapshot;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.split.ChildCopy;
 
 /**
  * Distinguishes a replica that merely is not the leader from one whose shard cannot elect a leader, so that clients
@@ -59,7 +59,7 @@ public final class QuorumLossDetector {
                 return loss;
             }
             // The first election of a split's child waits for a majority of copies, which take as long as the disks do.
-            if (record.rangeEpoch() > 1 && view.commitIndex() <= ChildSnapshot.POSITION.index()) {
+            if (record.rangeEpoch() > 1 && view.commitIndex() <= ChildCopy.POSITION.index()) {
                 return "";
             }
         }

@@ -53,8 +53,13 @@ public final class OpenedReplica {
 
         /** Where the engine keeps its store. */
         Path engineDirectory() {
-            return store.resolve("engine");
+            return OpenedReplica.engineDirectory(store);
         }
+    }
+
+    /** Where the engine keeps its store, within the replica's store directory. */
+    public static Path engineDirectory(Path store) {
+        return store.resolve("engine");
     }
 
     private final Place place;

@@ -62,6 +62,7 @@ public final class HostedReplica implements ShardReplica {
     private final AtomicBoolean steppingDown = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
+    private volatile long copiedEpoch;
     private volatile @Nullable ShardClock shardClock;
     /** Highest replica epoch of a fence that was proposed here; written by the thread that executes instructions. */
     private volatile long fenceProposed;
@@ -139,6 +140,15 @@ public final class HostedReplica implements ShardReplica {
 
     public @Nullable ShardStateMachine machine() {
         return machine;
+    }
+
+    /** The replica epoch of the last split that need not wait for this server's copy any more; 0 if there is none. */
+    public long copiedEpoch() {
+        return copiedEpoch;
+    }
+
+    public void copiedFor(long epoch) {
+        copiedEpoch = epoch;
     }
 
     /** The current state of the division. */

@@ -16,6 +16,7 @@ import io.ringkv.raft.workaround.LogCacheLimit;
 import io.ringkv.rpc.DataLoss;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ReplicaReport;
+import io.ringkv.server.replica.instruction.CopyHalfAction;
 import io.ringkv.server.replica.instruction.CreateAction;
 import io.ringkv.server.replica.instruction.CreateChildAction;
 import io.ringkv.server.replica.instruction.DeleteReplicaAction;
@@ -79,6 +80,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final DivisionSupervisor supervisor;
     private final LedgerUpdater ledgerUpdater;
     private final InstructionFailures failures;
+    private final CopyHalfAction copies;
     private final InstructionDispatcher dispatcher;
     private final RaftNode node;
     private final LossReports losses;
@@ -112,6 +114,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                 config.self(), replicas, ledger, opener, metrics, entries, handover, this::execute);
         ledgerUpdater = new LedgerUpdater(config.self(), ledger, replicas);
         failures = new InstructionFailures(ledger);
+        copies = new CopyHalfAction(paths, replicas, config.engines());
         dispatcher =
                 new InstructionDispatcher(ledger, actions(opener, entries, steps), failures, metrics, this::execute);
         node = RaftNode.start(config.self().value(), settings(config, paths), opener::machineOf);
@@ -160,8 +163,10 @@ public final class RatisReplicaHost implements ReplicaHost {
         InstructionAction split = new SplitAction(leaders, entries, this::execute);
         actions.put(Instruction.ActionCase.SPLIT, split);
         actions.put(Instruction.ActionCase.END_SPLIT, split);
+        actions.put(Instruction.ActionCase.COPY_HALF, copies);
         actions.put(
-                Instruction.ActionCase.CREATE_CHILD, new CreateChildAction(self, paths, replicas, newReplicas, steps));
+                Instruction.ActionCase.CREATE_CHILD,
+                new CreateChildAction(self, paths, replicas, newReplicas, copies, config.engines(), steps));
         return actions;
     }
 
@@ -278,6 +283,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                         .processMustEnd("the Raft server closed itself", new IllegalStateException("not running"));
             }
             supervisor.tick();
+            copies.tick(this::execute);
             ledgerUpdater.update(FLOOR_STEP);
         } catch (RuntimeException | Error e) {
             LOG.error("event=tick-failed", e);
@@ -418,6 +424,7 @@ public final class RatisReplicaHost implements ReplicaHost {
             replica.closing();
         }
         node.close();
+        copies.discard();
         return true;
     }
 

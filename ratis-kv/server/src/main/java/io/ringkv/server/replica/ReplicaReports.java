@@ -123,6 +123,7 @@ final class ReplicaReports {
                     .setRevision(meta.revision())
                     .setRange(ShardMapMessages.toMessage(meta.range()))
                     .setSessionBytes(stats.sessionBytes())
+                    .setCopiedEpoch(replica.copiedEpoch())
                     .setRestoring(meta.frozen());
             if (replica.serving()) {
                 report.setLoad(replica.load().report(meta.range()));

@@ -3,8 +3,10 @@ package io.ringkv.server.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
+import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.storage.StoreProvider;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +41,22 @@ abstract class ReplicaEngineContract {
                     fixture.assertEqualsModel();
                 }
             }
+        }
+    }
+
+    @Test
+    void tracksChangedKeysUntilASnapshotIsLoaded() throws Exception {
+        try (EngineFixture fixture = fixture(1, 10)) {
+            ChangedKeys all = new ChangedKeys(TokenRange.fullCircle());
+            assertThat(fixture.engine.trackChanges(all)).isNull();
+            fixture.applyUpTo(60);
+
+            assertThat(fixture.engine.trackChanges(new ChangedKeys(TokenRange.fullCircle())))
+                    .isSameAs(all);
+            assertThat(fixture.model.records().keySet()).isNotEmpty().allMatch(all.keys()::contains);
+
+            fixture.engine.load(fixture.snapshot());
+            assertThat(fixture.engine.trackChanges(null)).isNull();
         }
     }
 

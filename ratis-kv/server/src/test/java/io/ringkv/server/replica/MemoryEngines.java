@@ -32,6 +32,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -74,6 +75,11 @@ final class MemoryEngines implements ShardEngines {
             }
         }
         return engine;
+    }
+
+    @Override
+    public StoreProvider stores() {
+        throw new UnsupportedOperationException("These engines have no store.");
     }
 
     @Override

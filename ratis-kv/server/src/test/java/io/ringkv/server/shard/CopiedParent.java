@@ -16,15 +16,18 @@ import org.jspecify.annotations.Nullable;
  * A reader for the copy of a split's child.
  *
  * @param rewritten the kinds of record that a query misses unless it is isolated from applying
+ * @param beforeQuery applies entries
  */
-record CopiedParent(ShardView shard, Set<Byte> rewritten) implements ShardReader {
+record CopiedParent(ShardView shard, Set<Byte> rewritten, Runnable beforeQuery) implements ShardReader {
     @Override
     public <T> T query(Function<ShardView, T> query) {
+        beforeQuery.run();
         return query.apply(shard);
     }
 
     @Override
     public <T> T queryUnchanging(Function<ShardView, T> query) {
+        beforeQuery.run();
         return query.apply(new ShardView() {
             @Override
             public ShardMeta meta() {

@@ -21,12 +21,14 @@ import io.ringkv.server.proto.CreateShardOp;
 import io.ringkv.server.proto.ExpireOp;
 import io.ringkv.server.proto.FenceOp;
 import io.ringkv.server.proto.SetLevelOp;
+import io.ringkv.server.shard.split.ChangedKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** A shard over a plain sorted map: add operations, then apply them as one entry. */
 public final class ShardFixture {
@@ -41,6 +43,10 @@ public final class ShardFixture {
     private final NavigableMap<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);
     private final ShardApplier applier;
     private final EntryEncoder encoder = new EntryEncoder();
+    /** Where the changes of entries are noted. */
+    @Nullable
+    ChangedKeys tracked;
+
     private long shardTimeMillis;
     private int incarnation = 1;
     private int shard = SHARD.value();
@@ -169,6 +175,9 @@ public final class ShardFixture {
     public List<OperationOutcome> apply(byte[] entry) {
         try {
             ShardApplier.Applied applied = applier.apply(LogEntry.parse(entry));
+            if (tracked != null) {
+                tracked.note(applied.changes());
+            }
             applied.changes().forEach((key, record) -> {
                 if (ChangeSet.isTombstone(record)) {
                     records.remove(key);

@@ -13,6 +13,7 @@ import static io.ringkv.server.log.LogOperationType.SPLIT_END;
 import static io.ringkv.server.log.LogOperationType.TRIM;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
@@ -30,6 +31,7 @@ import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.SplitShard;
 import io.ringkv.rpc.TxnId;
+import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.ExpireKeysOp;
@@ -37,20 +39,28 @@ import io.ringkv.server.proto.PurgeOp;
 import io.ringkv.server.proto.RestoreMarkOp;
 import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
-import io.ringkv.server.query.ChildSnapshot;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.SplitQueries;
+import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.shard.split.ChildState;
+import io.ringkv.server.split.ChildCopy;
+import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.snapshot.SnapshotSample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class SplitOperationsTest {
     private static final long MINUTE = 60_000;
@@ -247,22 +257,104 @@ class SplitOperationsTest {
                 .isEqualTo(new ShardState.InternalCounts(5, 0, 3, 1));
     }
 
-    @Test
-    void theCopyHasTheRecordsThatTheParentRewritesMeanwhile(@TempDir Path directory) throws IOException {
+    /** Changes records of every kind, in the lower half only until the split. */
+    private void change(Random random) {
+        List<String> keys = parent.summary().control().hasSplit() || random.nextBoolean() ? upper : lower;
+        String key = keys.get(random.nextInt(keys.size()));
+        switch (random.nextInt(6)) {
+            case 0 -> parent.delete(key);
+            case 1 -> parent.txn(write(key, "ttl").setTtlMillis(1_000 + random.nextInt(1_000)));
+            case 2 -> putOnce(key, random.nextInt(3), random.nextInt(100));
+            case 3 -> parent.put(key, "x".repeat(random.nextInt(40_000)));
+            default -> {}
+        }
+    }
+
+    private ChildCopy.Parent source(Runnable beforeQuery) {
+        return new ChildCopy.Parent(
+                new CopiedParent(parent, Set.of(InternalKey.META, InternalKey.IDEMPOTENCY), beforeQuery), next -> {
+                    ChangedKeys previous = parent.fixture.tracked;
+                    parent.fixture.tracked = next;
+                    return previous;
+                });
+    }
+
+    private static ChildCopy.Target target(Path directory, String name) {
+        return new ChildCopy.Target(
+                new MemoryStoreProvider(), directory.resolve(name + "-store"), directory.resolve(name));
+    }
+
+    private ChildState handedOver() {
+        return new ChildState(parent.meta(), parent.summary().control().getSplit(), 1);
+    }
+
+    /** The split comes during the first copy, during a catch-up, or after them, depending on the seed. */
+    @ParameterizedTest
+    @MethodSource("seeds")
+    void aCopyEndsAsTheChildWhateverIsWrittenMeanwhile(int seed, @TempDir Path directory) throws Exception {
+        Random random = new Random(seed);
         fill();
+        SplitBeginOp begin = prepareSplit();
+        int[] queriesUntilSplit = {seed};
+        ChildCopy.Parent source = source(() -> {
+            if (queriesUntilSplit[0]-- == 0) {
+                parent.send(SPLIT_BEGIN, begin);
+            }
+            change(random);
+        });
+
+        ChildCopy early = ChildCopy.beforeSplit(source, LOWER, target(directory, "early"));
+        for (int round = 0; round < 3; round++) {
+            assertThat(early.catchUp()).isNotNegative();
+            change(random);
+        }
+        if (queriesUntilSplit[0] >= 0) {
+            queriesUntilSplit[0] = -1;
+            parent.send(SPLIT_BEGIN, begin);
+        }
+        ChildCopy late = ChildCopy.afterSplit(source, handedOver(), target(directory, "late"));
+
+        for (Map.Entry<String, ChildCopy> copy :
+                Map.of("early", early, "late", late).entrySet()) {
+            ShardEngines.Prebuilt built = Objects.requireNonNull(copy.getValue().finish(handedOver(), 2));
+            ShardState stored = new ShardState();
+            for (StoreCursor cursor = built.store().cursor(new byte[0]); cursor.next(); ) {
+                stored.countRecord(cursor.key(), null, cursor.record());
+            }
+            assertThat(built.state().digest()).as(copy.getKey()).isEqualTo(child(1).digest());
+            assertThat(built.state().summary().control()).isEqualTo(child(1).control());
+            assertThat(stored.recordDigest()).isEqualTo(child(1).recordDigest());
+            assertThat(SnapshotSample.Rebuilt.from(directory.resolve(copy.getKey()))
+                            .state
+                            .digest())
+                    .isEqualTo(child(1).digest());
+        }
+        assertThat(parent.fixture.tracked).isNull();
+    }
+
+    static IntStream seeds() {
+        return IntStream.range(0, 40);
+    }
+
+    @Test
+    void aCopyIsUnusableIfItMissedChangesOrAPurgeHasBegun(@TempDir Path directory) throws IOException {
+        fill();
+        ChildCopy.Parent source = source(() -> {});
+        ChildCopy replaced = ChildCopy.beforeSplit(source, LOWER, target(directory, "replaced"));
+        parent.fixture.tracked = null;
+        assertThat(replaced.catchUp()).isNegative();
+        replaced.discard();
+
+        ChildCopy overtaken = ChildCopy.beforeSplit(source, LOWER, target(directory, "overtaken"));
         parent.send(SPLIT_BEGIN, prepareSplit());
-        ChildState child =
-                new ChildState(parent.meta(), parent.summary().control().getSplit(), 1);
-        Path quiet = directory.resolve("quiet");
-        Path busy = directory.resolve("busy");
+        ChildState child = handedOver();
+        parent.send(SPLIT_END, END);
+        assertThat(overtaken.finish(child, 2)).isNull();
+        overtaken.discard();
 
-        assertThat(ChildSnapshot.write(new CopiedParent(parent, Set.of()), child, 2, quiet))
-                .isTrue();
-        assertThat(ChildSnapshot.write(
-                        new CopiedParent(parent, Set.of(InternalKey.META, InternalKey.IDEMPOTENCY)), child, 2, busy))
-                .isTrue();
-
-        assertThat(busy).hasSameBinaryContentAs(quiet);
+        assertThatThrownBy(() -> ChildCopy.beforeSplit(source, LOWER, target(directory, "late")))
+                .hasMessageContaining("split already");
+        assertThat(parent.fixture.tracked).isNull();
     }
 
     @Test

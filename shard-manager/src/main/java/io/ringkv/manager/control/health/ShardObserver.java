@@ -188,6 +188,7 @@ public final class ShardObserver {
                         ? ReportedLedgerState.LOST
                         : report == null ? ReportedLedgerState.NOTHING : ledgerState(report.getLedgerState()),
                 report == null ? 0 : report.getLedgerReplicaEpoch(),
+                report == null ? 0 : report.getCopiedEpoch(),
                 report != null && isOpen(report),
                 isFitToLead.test(server, shard),
                 report == null ? "" : report.getFailure());

@@ -8,6 +8,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.log.SplitMessages;
+import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationAction;
 import io.ringkv.manager.operation.PendingDeletion;
 import io.ringkv.manager.operation.ReplicaInstruction;
@@ -18,6 +19,7 @@ import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.rpc.AddVoter;
 import io.ringkv.rpc.CleanReplica;
+import io.ringkv.rpc.CopyHalf;
 import io.ringkv.rpc.CreateChild;
 import io.ringkv.rpc.CreateReplica;
 import io.ringkv.rpc.DigestAt;
@@ -177,6 +179,20 @@ public final class Instructions {
         ShardRecord record = child.record();
         return recover.setSplit(
                 SplitMessages.toMessage(new Split(record.range().endInclusive(), record.id(), record.group())));
+    }
+
+    /** Copy the half that an operation is about to split off, or bring the copy up to date. */
+    static Instruction copyHalf(ManagedShard parent, Operation operation, Split split) {
+        return Instruction.newBuilder()
+                .setShard(split.child().value())
+                .setGroupId(IdMessages.toBytes(split.group()))
+                .setIncarnation(ManagedShard.FIRST_INCARNATION)
+                .setReplicaEpoch(operation.epoch())
+                .setOperation(operation.number())
+                .setCopyHalf(CopyHalf.newBuilder()
+                        .setParentGroupId(IdMessages.toBytes(parent.record().group()))
+                        .setToken(split.token().bits()))
+                .build();
     }
 
     /** Create a first replica of a split's child. Every voter gets the same instruction, whenever it is sent. */

@@ -18,6 +18,7 @@ import io.ringkv.rpc.Instruction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
@@ -97,6 +98,12 @@ public final class OperationController {
                     && next(operation) instanceof OperationAction.Instruct act
                     && act.server().equals(server)) {
                 instructions.add(Instructions.of(state, shardOf(operation), number, act));
+            }
+            if (operation != null && operation.step() == OperationStep.SPLIT) {
+                instructions.add(Instructions.copyHalf(
+                        shardOf(operation),
+                        operation,
+                        Objects.requireNonNull(operation.order().split())));
             }
         }
         return instructions;

@@ -73,8 +73,18 @@ final class PausedLockHolderIT {
     private CommandRun lock(EmbeddedCluster cluster, String ttl, String name, Path wake) {
         String ringkv = ClusterProcesses.LAUNCHER.toString();
         List<String> words = new ArrayList<>(List.of(ringkv, "lock", "job", "--ttl", ttl, "--value", name));
-        words.addAll(
-                List.of("--timeout", "1m", "--endpoints", cluster.endpoints(), "--", "sh", "-c", SCRIPT, ringkv, name, wake.toString()));
+        words.addAll(List.of(
+                "--timeout",
+                "1m",
+                "--endpoints",
+                cluster.endpoints(),
+                "--",
+                "sh",
+                "-c",
+                SCRIPT,
+                ringkv,
+                name,
+                wake.toString()));
         return CommandRun.start(root, Map.of(), words);
     }
 

@@ -7,12 +7,13 @@ import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** An engine factory that wraps each engine it opens. */
+/** An engine factory that wraps each engine it opens. It takes no prebuilt store, so the engines load every snapshot. */
 class ForwardingEngines implements ShardEngines {
     private final ShardEngines real;
     private final UnaryOperator<ShardEngine> around;
@@ -36,6 +37,11 @@ class ForwardingEngines implements ShardEngines {
     public ShardEngine open(ShardId shard, int incarnation, Path directory, Predicate<Position> known)
             throws IOException {
         return around.apply(real.open(shard, incarnation, directory, known));
+    }
+
+    @Override
+    public StoreProvider stores() {
+        return real.stores();
     }
 
     @Override

@@ -17,13 +17,13 @@ import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.main.ServerParts;
-import io.ringkv.server.query.ChildSnapshot;
 import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.query.SplitQueries;
 import io.ringkv.server.replica.ReplicaHost;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.split.ChildCopy;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.io.IOException;
 import java.util.Optional;
@@ -105,7 +105,7 @@ final class WrongSplits {
         return new ForwardingEngine(real) {
             @Override
             public void load(SnapshotFile snapshot) throws IOException, EngineFailedException {
-                (snapshot.position().equals(ChildSnapshot.POSITION) ? editing : real).load(snapshot);
+                (snapshot.position().equals(ChildCopy.POSITION) ? editing : real).load(snapshot);
             }
         };
     }

@@ -37,6 +37,7 @@ final class ReplicaModel {
     boolean leads;
     int staged;
     long fenceEpoch = 1;
+    long copiedEpoch;
     long fenceOperation;
     long fenceProposed;
 

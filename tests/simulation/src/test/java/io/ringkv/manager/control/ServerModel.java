@@ -208,6 +208,15 @@ final class ServerModel {
             return;
         }
         managerTerm = term;
+        if (instruction.hasCopyHalf()) {
+            shards.values().stream()
+                    .filter(parent ->
+                            parent.group.equals(instruction.getCopyHalf().getParentGroupId()))
+                    .map(parent -> parent.replica(number))
+                    .filter(replica -> replica != null && replica.fenceEpoch == instruction.getReplicaEpoch())
+                    .forEach(replica -> replica.copiedEpoch = replica.fenceEpoch);
+            return;
+        }
         ShardModel shard = managers.shard(instruction.getShard());
         shard.instructions.obey(this, instruction);
     }
@@ -248,6 +257,7 @@ final class ServerModel {
                 .setDataBytes(shard.dataBytes)
                 .setReplicaEpoch(replica.fenceEpoch)
                 .setFenceOperation(replica.fenceOperation)
+                .setCopiedEpoch(replica.copiedEpoch)
                 .setRangeEpoch(shard.firstRangeEpoch + replica.splits);
         if (replica.split != null) {
             report.setSplit(replica.split);

@@ -9,17 +9,16 @@ import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.CreateChild;
 import io.ringkv.server.engine.EngineClosedException;
-import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.proto.ControlRecord;
-import io.ringkv.server.query.ChildSnapshot;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.split.ChildState;
+import io.ringkv.server.split.ChildCopy;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
@@ -39,14 +38,24 @@ public final class CreateChildAction implements InstructionAction {
     private final ReplicaPaths paths;
     private final HostedReplicas replicas;
     private final NewReplicas newReplicas;
+    private final CopyHalfAction copies;
+    private final ShardEngines engines;
     private final DiskSteps steps;
 
     public CreateChildAction(
-            ServerId self, ReplicaPaths paths, HostedReplicas replicas, NewReplicas newReplicas, DiskSteps steps) {
+            ServerId self,
+            ReplicaPaths paths,
+            HostedReplicas replicas,
+            NewReplicas newReplicas,
+            CopyHalfAction copies,
+            ShardEngines engines,
+            DiskSteps steps) {
         this.self = self;
         this.paths = paths;
         this.replicas = replicas;
         this.newReplicas = newReplicas;
+        this.copies = copies;
+        this.engines = engines;
         this.steps = steps;
     }
 
@@ -64,7 +73,7 @@ public final class CreateChildAction implements InstructionAction {
         HostedReplica parent = replicas.of(IdMessages.groupId(create.getParentGroupId()));
         ShardId shard = new ShardId(order.message().getShard());
         try {
-            ControlRecord.Split split = parent == null ? null : ChildSnapshot.handover(parent.reader(), shard);
+            ControlRecord.Split split = parent == null ? null : ChildCopy.handover(parent.reader(), shard);
             ShardMeta meta = parent == null ? null : parent.meta();
             if (parent == null || split == null || meta == null) {
                 throw new RefusedException("this server has no replica of the parent that has the handover");
@@ -72,37 +81,40 @@ public final class CreateChildAction implements InstructionAction {
             // With this floor, a replica that loses its snapshot is LOST instead of starting an empty shard.
             LedgerEntry entry = newReplicas
                     .entry(order, split.getChildRange(), meta.rangeEpoch(), meta.level())
-                    .withFloor(ChildSnapshot.POSITION.index());
-            create(order, entry, parent.reader(), new ChildState(meta, split, entry.incarnation()), voters);
+                    .withFloor(ChildCopy.POSITION.index());
+            create(order, entry, parent, new ChildState(meta, split, entry.incarnation()), voters);
         } catch (EngineClosedException e) {
             throw new RefusedException("this server's replica of the parent is not open");
         }
         return EXECUTED;
     }
 
-    private void create(Order order, LedgerEntry entry, ShardReader parent, ChildState child, List<RaftMember> voters)
+    private void create(Order order, LedgerEntry entry, HostedReplica parent, ChildState child, List<RaftMember> voters)
             throws RefusedException, IOException {
-        newReplicas.admit(order, entry);
+        // The split is final, so the memory budget must not refuse the child. The manager checked it beforehand.
+        newReplicas.write(order, entry);
         steps.made(entry.group(), DiskSteps.Step.PREPARED_IN_LEDGER);
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
-        Path store = paths.store(entry.group());
         DurableFiles.deleteTree(directory.path());
-        DurableFiles.deleteTree(store);
-        DurableFiles.createDirectories(store);
-        try {
-            Path snapshot = store.resolve("first-snapshot");
-            if (!ChildSnapshot.write(parent, child, order.epoch(), snapshot)) {
-                throw new RefusedException("the parent dropped the handover during the copy");
-            }
-            directory.makeFromSnapshot(
-                    voters, snapshot, new LogPosition(ChildSnapshot.POSITION.term(), ChildSnapshot.POSITION.index()));
-        } finally {
-            DurableFiles.deleteTree(store);
-        }
-        steps.made(entry.group(), DiskSteps.Step.DIRECTORY_MADE);
         LedgerEntry member = entry.withState(LedgerEntry.State.MEMBER, "");
-        newReplicas.write(order, member);
-        steps.made(entry.group(), DiskSteps.Step.MEMBER_IN_LEDGER);
+        ShardEngines.Prebuilt built = null;
+        try {
+            built = copies.finish(order, parent, child);
+            directory.makeFromSnapshot(
+                    voters,
+                    copies.snapshotOf(entry.group()),
+                    new LogPosition(ChildCopy.POSITION.term(), ChildCopy.POSITION.index()));
+            steps.made(entry.group(), DiskSteps.Step.DIRECTORY_MADE);
+            newReplicas.write(order, member);
+            steps.made(entry.group(), DiskSteps.Step.MEMBER_IN_LEDGER);
+        } catch (RefusedException | IOException | RuntimeException | Error e) {
+            if (built != null) {
+                built.store().discard();
+            }
+            DurableFiles.deleteTree(paths.store(entry.group()));
+            throw e;
+        }
+        engines.offer(built);
         LOG.info(
                 "event=child-created shard={} parent={} group={} voters={}",
                 entry.shard(),

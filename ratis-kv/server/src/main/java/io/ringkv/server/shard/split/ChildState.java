@@ -37,7 +37,7 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
                 0);
     }
 
-    private TokenRange range() {
+    public TokenRange range() {
         return ShardMapMessages.fromMessage(split.getChildRange());
     }
 
@@ -56,8 +56,7 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
      * @param records the parent's records, from the same state as this one if it is an idempotency bucket
      */
     public byte @Nullable [] inherit(byte[] key, byte[] record, RecordSource records) {
-        if (key[0] == InternalKey.HISTORY
-                && !(isContinuous() && split.getChildControl().getHistoryOn())) {
+        if (key[0] == InternalKey.HISTORY && !hasHistory()) {
             return null;
         }
         Token token = SplitOperations.tokenOf(key);
@@ -73,6 +72,17 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
                     default -> null;
                 };
         return inherited == null || ChangeSet.isTombstone(inherited) ? null : inherited;
+    }
+
+    /** Whether a record can be copied before the split, because the child inherits it unchanged or not at all. */
+    public static boolean isCopiedEarly(byte[] key, TokenRange half) {
+        Token token = SplitOperations.tokenOf(key);
+        return token == null ? key[0] == InternalKey.HISTORY : half.contains(token);
+    }
+
+    /** Whether the child inherits the history of its keys. */
+    public boolean hasHistory() {
+        return isContinuous() && split.getChildControl().getHistoryOn();
     }
 
     private ControlRecord control() {

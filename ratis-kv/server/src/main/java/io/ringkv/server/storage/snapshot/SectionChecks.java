@@ -8,7 +8,7 @@ import java.util.Arrays;
 final class SectionChecks {
 
     private final SnapshotTrailer trailer;
-    private int section;
+    private int section = -1;
     private int nextChunk;
     private long items;
     private long bytes;
@@ -40,7 +40,6 @@ final class SectionChecks {
             items += frame.items();
             bytes += frame.size() - SnapshotFormat.FRAME_BYTES;
             sessions += section == SnapshotFormat.SESSIONS ? frame.items() : 0;
-            records += section == SnapshotFormat.DATA ? frame.items() : 0;
         }
     }
 
@@ -63,12 +62,13 @@ final class SectionChecks {
         ended = false;
     }
 
-    /** Refuses a key that is not above the one before. */
-    void ascends(byte[] key) {
+    /** Counts a record, and refuses a key that is not above the one before. */
+    void record(byte[] key) {
         if (key.length == 0 || Arrays.compareUnsigned(lastKey, key) >= 0) {
             throw new MalformedBytesException("keys are not in ascending order");
         }
         lastKey = key;
+        records++;
     }
 
     /** Refuses bytes behind the last item. */

@@ -26,8 +26,10 @@ final class SectionWriter {
     private long items;
     private long bytes;
 
-    SectionWriter(FileChannel channel) {
+    /** Writes from the channel's position on. */
+    SectionWriter(FileChannel channel) throws IOException {
         this.channel = channel;
+        this.position = channel.position();
     }
 
     /** Bytes written; while a chunk is empty, where it will start. */
@@ -65,6 +67,12 @@ final class SectionWriter {
         }
         flushChunk(0);
         return true;
+    }
+
+    /** Writes a key and its record as one item, and returns whether the next item starts a new chunk. */
+    boolean writeRecord(byte[] key, byte[] record) throws IOException {
+        chunk.writeVarint(key.length).writeBytes(key).writeVarint(record.length).writeBytes(record);
+        return endItem();
     }
 
     /**

@@ -22,6 +22,9 @@ final class SnapshotFormat {
     /** No chunk is larger: a chunk plus the largest item. Keeps a damaged length from asking for all memory. */
     static final int MAX_CHUNK_BYTES = 8 << 20;
 
+    /** Section: records by ascending internal key, which those of {@link #DATA} replace or delete. */
+    static final int BASE = 0;
+
     /** Section: the shard's meta. */
     static final int META = 1;
 
@@ -47,6 +50,6 @@ final class SnapshotFormat {
 
     /** Whether a reader must know this section in order to use the file. */
     static boolean isRequired(int section) {
-        return section == META || section == SESSIONS || section == DATA;
+        return section == BASE || section == META || section == SESSIONS || section == DATA;
     }
 }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and validates a snapshot: every byte is covered by a checksum, every length is bounded, and counts and order
@@ -94,12 +93,23 @@ public final class SnapshotReader implements Closeable {
         SectionChecks checks = new SectionChecks(trailer);
         long position = SnapshotFormat.HEADER_BYTES;
         try {
+            SnapshotReader second = new SnapshotReader(file, channel);
+            BaseRecords base = new BaseRecords(at -> second.readFrame(at, end), (key, record) -> {
+                checks.record(key);
+                visitor.record(key, record);
+            });
             while (position < end) {
                 SnapshotFrame frame = readFrame(position, end);
+                if (frame.section() == SnapshotFormat.BASE && frame.chunk() == 0) {
+                    // The header of such a file is written last.
+                    bodyCrc.reset();
+                }
                 bodyCrc.update(buffer.array(), 0, frame.size());
                 checks.accept(frame, position);
                 if (!frame.isEnd()) {
-                    deliver(frame, checks, visitor);
+                    deliver(frame, checks, visitor, base);
+                } else if (frame.section() == SnapshotFormat.DATA) {
+                    base.deliverRest();
                 }
                 position += frame.size();
             }
@@ -112,70 +122,8 @@ public final class SnapshotReader implements Closeable {
         }
     }
 
-    /**
-     * Reads the records from {@code from}, inclusive, to {@code to}, exclusive, and little more of the file than needed. The
-     * chunks that are read are checked, the rest of the file is not.
-     *
-     * @param to end of the range; null = to the last
-     */
-    public void readRange(byte[] from, byte @Nullable [] to, RecordConsumer consumer) throws IOException {
-        long end = trailer.fileBytes() - SnapshotFormat.TRAILER_BYTES;
-        long position = trailer.indexOffset();
-        try {
-            position = chunkBefore(from, end);
-            while (position < end) {
-                SnapshotFrame frame = readFrame(position, end);
-                if (frame.section() != SnapshotFormat.DATA || frame.isEnd()) {
-                    return;
-                }
-                ByteReader in = frame.payload();
-                for (int i = 0; i < frame.items(); i++) {
-                    byte[] key = in.readBytes(in.readLength());
-                    byte[] record = in.readBytes(in.readLength());
-                    if (to != null && Arrays.compareUnsigned(key, to) >= 0) {
-                        return;
-                    }
-                    if (Arrays.compareUnsigned(key, from) >= 0) {
-                        consumer.accept(key, record);
-                    }
-                }
-                position += frame.size();
-            }
-        } catch (MalformedBytesException e) {
-            throw corrupt("at byte " + position + ": " + e.getMessage());
-        }
-    }
-
-    /** Takes records of a range. */
-    @FunctionalInterface
-    public interface RecordConsumer {
-        void accept(byte[] key, byte[] record);
-    }
-
-    /** Offset of the last chunk of records that starts at or before the key; of the first when there is none. */
-    private long chunkBefore(byte[] key, long end) throws IOException {
-        long position = trailer.indexOffset();
-        long found = -1;
-        while (position < end) {
-            SnapshotFrame frame = readFrame(position, end);
-            if (frame.section() != SnapshotFormat.INDEX || frame.isEnd()) {
-                break;
-            }
-            ByteReader in = frame.payload();
-            for (int i = 0; i < frame.items(); i++) {
-                long offset = in.readLong();
-                byte[] first = in.readBytes(in.readLength());
-                if (found >= 0 && Arrays.compareUnsigned(first, key) > 0) {
-                    return found;
-                }
-                found = offset;
-            }
-            position += frame.size();
-        }
-        return found < 0 ? end : found;
-    }
-
-    private void deliver(SnapshotFrame frame, SectionChecks checks, SnapshotVisitor visitor) {
+    private void deliver(SnapshotFrame frame, SectionChecks checks, SnapshotVisitor visitor, BaseRecords base)
+            throws IOException {
         ByteReader in = frame.payload();
         switch (frame.section()) {
             case SnapshotFormat.META -> {
@@ -197,13 +145,11 @@ public final class SnapshotReader implements Closeable {
             }
             case SnapshotFormat.DATA -> {
                 for (int i = 0; i < frame.items(); i++) {
-                    byte[] key = in.readBytes(in.readLength());
-                    byte[] record = in.readBytes(in.readLength());
-                    checks.ascends(key);
-                    visitor.record(key, record);
+                    base.merge(in.readBytes(in.readLength()), in.readBytes(in.readLength()));
                 }
             }
-            // The index, and optional sections of later releases: nothing to deliver.
+            // The base, which is delivered with the data, the index, and optional sections of later releases: nothing
+            // to deliver.
             default -> in.skip(in.remaining());
         }
         checks.exhausted(in);

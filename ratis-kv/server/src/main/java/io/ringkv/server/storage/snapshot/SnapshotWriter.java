@@ -6,10 +6,8 @@ import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.shard.ClientSession;
 import io.ringkv.server.shard.Digest;
 import io.ringkv.server.shard.DigestSum;
-import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.SessionCodec;
 import io.ringkv.server.shard.SessionTable;
-import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardMetaCodec;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
@@ -18,7 +16,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 
@@ -37,7 +34,6 @@ public final class SnapshotWriter {
     private final BooleanSupplier cancelled;
     private final DigestSum digest = new DigestSum();
     private final ByteWriter index = new ByteWriter(SnapshotFormat.CHUNK_BYTES);
-    private boolean isNew;
     private long indexEntries;
     private long indexedUpTo;
     private long dataBytes;
@@ -80,21 +76,6 @@ public final class SnapshotWriter {
         }
     }
 
-    /** Writes a state that no replica has yet, so that there are no counts and no digest to compare it with. */
-    public static void writeNew(
-            ShardMeta meta, Position position, List<ClientSession> sessions, StoreCursor records, Path file)
-            throws IOException {
-        SnapshotWriter writer = new SnapshotWriter(
-                new SnapshotContents(SnapshotHeader.of(meta, position), meta, sessions, new byte[0], 0, 0, Digest.ZERO),
-                () -> false);
-        writer.isNew = true;
-        try {
-            writer.write(records, file);
-        } catch (StateDamagedException e) {
-            throw new IOException(e.getMessage(), e);
-        }
-    }
-
     /** The fraction of the records that is written, from 0 to 1. May be called from any thread. */
     public double progress() {
         return progress;
@@ -103,6 +84,14 @@ public final class SnapshotWriter {
     private long writeAll(FileChannel channel, StoreCursor records) throws IOException, StateDamagedException {
         SectionWriter out = new SectionWriter(channel);
         out.writeRaw(contents.header().encode());
+        long keys = writeState(channel, out, records);
+        ShardState.addMeta(digest, contents.meta());
+        check(keys, digest.value());
+        return writeEnd(out);
+    }
+
+    /** Writes the sections from the meta to the data, and returns the number of records. */
+    long writeState(FileChannel channel, SectionWriter out, StoreCursor records) throws IOException {
         out.begin(SnapshotFormat.META);
         out.writer().writeBytes(ShardMetaCodec.encode(contents.meta()));
         out.endItem();
@@ -114,20 +103,20 @@ public final class SnapshotWriter {
             out.end();
         }
         writeSessions(out);
-        long keys = writeRecords(channel, out, records);
-        ShardState.addMeta(digest, contents.meta());
-        if (!isNew) {
-            check(keys, digest.value());
-        }
+        return writeRecords(channel, out, records);
+    }
+
+    /** Writes the index and the trailer, and returns the length of the file. */
+    long writeEnd(SectionWriter out) throws IOException {
         long indexOffset = out.position();
         writeIndex(out);
         SnapshotTrailer trailer = new SnapshotTrailer(
                 out.position() + SnapshotFormat.TRAILER_BYTES,
                 indexOffset,
-                keys,
-                dataBytes,
+                contents.keys(),
+                contents.dataBytes(),
                 contents.sessions().size(),
-                digest.value(),
+                contents.digest(),
                 out.crc());
         out.writeRaw(trailer.encode());
         return out.position();
@@ -157,14 +146,9 @@ public final class SnapshotWriter {
                 index.writeLong(out.position()).writeVarint(key.length).writeBytes(key);
                 indexEntries++;
             }
-            out.writer()
-                    .writeVarint(key.length)
-                    .writeBytes(key)
-                    .writeVarint(record.length)
-                    .writeBytes(record);
             digest.add(key, record);
             dataBytes += key.length + record.length;
-            chunkBegins = out.endItem();
+            chunkBegins = out.writeRecord(key, record);
             if (chunkBegins) {
                 stopIfCancelled();
                 progress = Math.min(1, (double) dataBytes / contents.dataBytes());

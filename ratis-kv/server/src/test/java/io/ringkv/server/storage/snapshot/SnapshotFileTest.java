@@ -3,7 +3,10 @@ package io.ringkv.server.storage.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Digest;
+import io.ringkv.server.storage.MemoryStoreProvider;
+import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.snapshot.SnapshotSample.Rebuilt;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -12,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
@@ -86,6 +90,38 @@ class SnapshotFileTest {
     }
 
     @Test
+    void changesReplaceTheBaseAndEveryDamagedByteIsDetected() throws Exception {
+        SnapshotSample sample = new SnapshotSample(5, 12, 3, 20);
+        NavigableMap<byte[], byte[]> base = new TreeMap<>(sample.records);
+        ShardStore changes = new MemoryStoreProvider().create(directory.resolve("changes"));
+        Map.Entry<byte[], byte[]> added = base.pollFirstEntry();
+        changes.put(added.getKey(), added.getValue());
+        changes.put(base.firstKey(), base.put(base.firstKey(), new byte[] {1}));
+        byte[] deleted = Arrays.copyOf(base.firstKey(), base.firstKey().length + 1);
+        base.put(deleted, new byte[] {2});
+        changes.put(deleted, ChangeSet.tombstone());
+        Path file = directory.resolve("snapshot");
+        try (TwoStepSnapshotWriter writer = new TwoStepSnapshotWriter(file)) {
+            for (Map.Entry<byte[], byte[]> record : base.entrySet()) {
+                writer.add(record.getKey(), record.getValue());
+            }
+            writer.endBase();
+            assertCorrupt(file, "unfinished");
+            writer.finish(sample.contents(), changes.cursor(new byte[0]));
+        }
+
+        assertThat(Rebuilt.from(file).state.digest()).isEqualTo(sample.state.digest());
+        byte[] bytes = Files.readAllBytes(file);
+        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+            for (int at = 0; at < bytes.length; at++) {
+                put(channel, at, (byte) (bytes[at] ^ 1));
+                assertCorrupt(file, "byte " + at);
+                put(channel, at, bytes[at]);
+            }
+        }
+    }
+
+    @Test
     void everyTruncationOfASmallSnapshotIsDetected() throws Exception {
         Path file = directory.resolve("snapshot");
         new SnapshotSample(5, 12, 3, 20).write(file);
@@ -142,63 +178,6 @@ class SnapshotFileTest {
             }
         }
         return damaged;
-    }
-
-    @Test
-    void recordsOfARangeAreFoundThroughTheIndex() throws Exception {
-        SnapshotSample sample = new SnapshotSample(8, 5_000, 5, 300);
-        Path file = directory.resolve("snapshot");
-        sample.write(file);
-        byte[][] keys = sample.records.keySet().toArray(byte[][]::new);
-        try (SnapshotReader reader = SnapshotReader.open(file)) {
-            for (long seed = 0; seed < 60; seed++) {
-                Random random = new Random(seed);
-                byte[] from = boundary(random, keys);
-                byte[] to = boundary(random, keys);
-                if (Arrays.compareUnsigned(from, to) > 0) {
-                    byte[] swapped = from;
-                    from = to;
-                    to = swapped;
-                }
-                NavigableMap<byte[], byte[]> found = new TreeMap<>(Arrays::compareUnsigned);
-                reader.readRange(from, to, found::put);
-                assertThat(List.copyOf(found.keySet()))
-                        .as("seed %d", seed)
-                        .usingElementComparator(Arrays::compareUnsigned)
-                        .isEqualTo(List.copyOf(
-                                sample.records.subMap(from, true, to, false).keySet()));
-            }
-            NavigableMap<byte[], byte[]> all = new TreeMap<>(Arrays::compareUnsigned);
-            reader.readRange(new byte[0], null, all::put);
-            assertThat(all).hasSize(sample.records.size());
-        }
-    }
-
-    private static byte[] boundary(Random random, byte[][] keys) {
-        byte[] key = keys[random.nextInt(keys.length)];
-        return random.nextBoolean() ? key : Arrays.copyOf(key, key.length + 1);
-    }
-
-    @Test
-    void rangeOfAnEmptySnapshotIsEmpty() throws Exception {
-        Path file = directory.resolve("snapshot");
-        new SnapshotSample(8, 0, 0, 1).write(file);
-        try (SnapshotReader reader = SnapshotReader.open(file)) {
-            reader.readRange(new byte[0], null, (key, record) -> assertThat(key).isNull());
-        }
-    }
-
-    @Test
-    void damagedChunkInARangeIsDetected() throws Exception {
-        Path file = directory.resolve("snapshot");
-        new SnapshotSample(8, 5_000, 5, 300).write(file);
-        byte[] bytes = Files.readAllBytes(file);
-        bytes[bytes.length / 2] ^= 1;
-        Files.write(file, bytes);
-        try (SnapshotReader reader = SnapshotReader.open(file)) {
-            assertThatThrownBy(() -> reader.readRange(new byte[0], null, (key, record) -> {}))
-                    .isInstanceOf(SnapshotCorruptException.class);
-        }
     }
 
     @Test

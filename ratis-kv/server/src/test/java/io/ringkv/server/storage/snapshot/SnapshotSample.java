@@ -27,7 +27,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /** A random shard state and what its snapshot should give back. */
-final class SnapshotSample {
+public final class SnapshotSample {
 
     static final Position POSITION = new Position(7, 4711);
 
@@ -99,12 +99,12 @@ final class SnapshotSample {
     }
 
     /** Takes a snapshot and rebuilds the state from it. */
-    static final class Rebuilt implements SnapshotVisitor {
+    public static final class Rebuilt implements SnapshotVisitor {
         final NavigableMap<byte[], byte[]> records = new TreeMap<>(Arrays::compareUnsigned);
-        final ShardState state = new ShardState();
+        public final ShardState state = new ShardState();
         byte[] configuration = new byte[0];
 
-        static Rebuilt from(Path file) throws Exception {
+        public static Rebuilt from(Path file) throws Exception {
             Rebuilt rebuilt = new Rebuilt();
             try (SnapshotReader reader = SnapshotReader.open(file)) {
                 reader.readAll(rebuilt);

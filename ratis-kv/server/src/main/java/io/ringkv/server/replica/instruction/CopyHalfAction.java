@@ -1,0 +1,203 @@
+package io.ringkv.server.replica.instruction;
+
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.file.DurableFiles;
+import io.ringkv.rpc.CopyHalf;
+import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.raft.OpenedReplica;
+import io.ringkv.server.raft.ShardStateMachine;
+import io.ringkv.server.replica.HostedReplica;
+import io.ringkv.server.replica.HostedReplicas;
+import io.ringkv.server.replica.ReplicaPaths;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.split.ChildState;
+import io.ringkv.server.split.ChildCopy;
+import io.ringkv.server.storage.ReplicaDirectory;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies the half of a shard that a split is about to give away, and keeps the copy up to date until the child is created from
+ * it. The copy only saves time: without a usable one, the child is created from a new copy after the split.
+ *
+ * <p>A cluster runs one split at a time, so a server has at most one copy. It lies in the child's store directory, which a
+ * restart deletes. Thread-safe.
+ */
+public final class CopyHalfAction implements InstructionAction {
+    private static final Logger LOG = LoggerFactory.getLogger(CopyHalfAction.class);
+
+    /** A copy that is at most this many keys behind is reported as ready. */
+    private static final int READY_KEYS = 10_000;
+
+    /** @param fenced the parent's meta when the copy began */
+    private record Running(GroupId group, ShardId child, HostedReplica parent, ShardMeta fenced, ChildCopy copy) {}
+
+    private final ReplicaPaths paths;
+    private final HostedReplicas replicas;
+    private final ShardEngines engines;
+    private volatile @Nullable Running running;
+
+    public CopyHalfAction(ReplicaPaths paths, HostedReplicas replicas, ShardEngines engines) {
+        this.paths = paths;
+        this.replicas = replicas;
+        this.engines = engines;
+    }
+
+    @Override
+    public synchronized CompletableFuture<Boolean> act(Order order) {
+        CopyHalf request = order.message().getCopyHalf();
+        HostedReplica parent = replicas.of(IdMessages.groupId(request.getParentGroupId()));
+        ShardMeta meta = parent == null ? null : parent.meta();
+        Token token = new Token(request.getToken());
+        if (order.known() != null
+                || parent == null
+                || meta == null
+                || meta.replicaEpoch() != order.epoch()
+                || meta.currentOperation() != order.operation()
+                || !meta.range().contains(token)) {
+            return SKIPPED;
+        }
+        int behind = -1;
+        try {
+            Running present = running;
+            if (parent.copiedEpoch() != order.epoch() && (present == null || !isWanted(present))) {
+                discard();
+                TokenRange half = new TokenRange(meta.range().startExclusive(), token);
+                ChildCopy copy = ChildCopy.beforeSplit(source(parent), half, target(order.group()));
+                present = new Running(order.group(), new ShardId(order.message().getShard()), parent, meta, copy);
+                running = present;
+            }
+            behind = present == null ? 0 : present.copy().catchUp();
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("event=half-not-copied shard={} cause=\"{}\"", meta.shard(), e.toString());
+        }
+        if (behind < 0) {
+            discard();
+            delete(order.group());
+        }
+        if (behind <= READY_KEYS && parent.copiedEpoch() != order.epoch()) {
+            LOG.info("event=half-copied shard={} usable={}", meta.shard(), behind >= 0);
+            parent.copiedFor(order.epoch());
+        }
+        return EXECUTED;
+    }
+
+    private static ChildCopy.Parent source(HostedReplica parent) {
+        ShardStateMachine machine = parent.machine();
+        if (machine == null) {
+            throw new EngineClosedException("The replica is not open.");
+        }
+        return new ChildCopy.Parent(machine.engine().reader(), machine.engine()::trackChanges);
+    }
+
+    private ChildCopy.Target target(GroupId child) throws IOException {
+        DurableFiles.deleteTree(paths.store(child));
+        Path store = ReplicaDirectory.open(OpenedReplica.engineDirectory(paths.store(child)))
+                .newStoreFile();
+        return new ChildCopy.Target(engines.stores(), store, snapshotOf(child));
+    }
+
+    /** Where {@link #finish} leaves the child's first snapshot. */
+    Path snapshotOf(GroupId child) {
+        return paths.store(child).resolve("first-snapshot");
+    }
+
+    /**
+     * Writes the child's first snapshot and fills its store, from the running copy if that is usable.
+     *
+     * @throws RefusedException if the handover no longer stands
+     */
+    synchronized ShardEngines.Prebuilt finish(Order order, HostedReplica parent, ChildState child)
+            throws IOException, RefusedException {
+        Running present = running;
+        ShardEngines.Prebuilt built = null;
+        if (present != null
+                && present.group().equals(order.group())
+                && present.parent().equals(parent)) {
+            running = null;
+            built = finish(present.copy(), order, child);
+        } else if (present != null && present.group().equals(order.group())) {
+            discard();
+        }
+        if (built == null) {
+            built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
+        }
+        if (built == null) {
+            throw new RefusedException("the parent dropped the handover during the copy");
+        }
+        return built;
+    }
+
+    private static ShardEngines.@Nullable Prebuilt finish(ChildCopy copy, Order order, ChildState child)
+            throws IOException {
+        ShardEngines.Prebuilt built = null;
+        try {
+            built = copy.finish(child, order.epoch());
+            return built;
+        } finally {
+            if (built == null) {
+                copy.discard();
+            }
+        }
+    }
+
+    /** Deletes, in the background, a copy whose split was undone or has ended without it. */
+    public void tick(Executor control) {
+        Running present = running;
+        if (present != null && !isWanted(present)) {
+            control.execute(() -> discard(present));
+        }
+    }
+
+    private boolean isWanted(Running copy) {
+        try {
+            ShardReader reader = copy.parent().reader();
+            ShardMeta meta = reader.meta();
+            boolean isFenced = meta != null
+                    && meta.replicaEpoch() == copy.fenced().replicaEpoch()
+                    && meta.rangeEpoch() == copy.fenced().rangeEpoch();
+            return isFenced || ChildCopy.handover(reader, copy.child()) != null;
+        } catch (EngineClosedException e) {
+            return false;
+        }
+    }
+
+    private synchronized void discard(Running unwanted) {
+        if (unwanted.equals(running)) {
+            discard();
+        }
+    }
+
+    /** Deletes the running copy, if there is one. */
+    public synchronized void discard() {
+        Running present = running;
+        running = null;
+        if (present != null) {
+            try {
+                present.copy().discard();
+            } catch (IOException e) {
+                LOG.warn("event=copy-not-closed group={}", present.group(), e);
+            }
+            delete(present.group());
+        }
+    }
+
+    private void delete(GroupId child) {
+        try {
+            DurableFiles.deleteTree(paths.store(child));
+        } catch (IOException e) {
+            LOG.warn("event=copy-not-deleted group={}", child, e);
+        }
+    }
+}
