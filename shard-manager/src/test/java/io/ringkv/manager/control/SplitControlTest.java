@@ -70,6 +70,7 @@ class SplitControlTest extends LeadingManager {
         set(SetAutoSplit.newBuilder().setSize("256MiB"));
         pass(4);
         assertThat(order().reason()).startsWith("split-large");
+        assertThat(status().getSplitDue()).startsWith("shard 2, split-large");
         assertThat(order().shard()).isEqualTo(new ShardId(2));
         assertThatThrownBy(() -> set(SetAutoSplit.newBuilder().setSize("1KiB"))).hasMessageContaining("1MiB to 1TiB");
     }
@@ -82,6 +83,9 @@ class SplitControlTest extends LeadingManager {
         pass(20);
         assertThat(controller.notices())
                 .anyMatch(notice -> notice.contains("s3 holds 2 replicas, and its memory budget allows 2"));
+        assertThat(status().getSplitDue())
+                .as("wait --for balanced does not wait for an operator")
+                .isEmpty();
 
         server(3).allowsReplicas(3);
         pass(4);

@@ -227,6 +227,9 @@ public final class WaitCommand extends ClientCommand {
         if (inProgress > 0) {
             return inProgress + (inProgress == 1 ? " operation is" : " operations are") + " in progress";
         }
+        if (!view.status().getSplitDue().isEmpty()) {
+            return "a split is due: " + view.status().getSplitDue();
+        }
         Question question = Question.newBuilder()
                 .setPlan(PlanQuestion.newBuilder().setNothing(PlanNothing.getDefaultInstance()))
                 .build();

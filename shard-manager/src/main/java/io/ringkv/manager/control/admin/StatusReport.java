@@ -102,6 +102,7 @@ public final class StatusReport {
         if (controller != null) {
             status.setObservedMillis(controller.observedMillis())
                     .addAllNotices(controller.notices())
+                    .setSplitDue(controller.splits().due())
                     .setManagerBehind(controller.isLastinglyBehind())
                     .addAllDisagreements(controller.consistencyChecker().disagreements());
         }

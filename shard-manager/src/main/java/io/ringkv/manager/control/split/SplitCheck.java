@@ -151,7 +151,7 @@ public final class SplitCheck {
                 ? null
                 : new Obstacle(
                         "it holds " + mebibytes(bytes) + ", more than " + mebibytes(most)
-                                + ", so its lower half would be unavailable for long",
+                                + ", so its lower half could be unavailable for long",
                         "To accept that, run ringkv shard split "
                                 + shard.record().id() + " --force.",
                         true);

@@ -52,6 +52,7 @@ public final class SplitScheduler {
     private final BusyShards busy = new BusyShards();
     private final List<String> notices = new ArrayList<>();
     private long lookedMillis;
+    private String due = "";
 
     public SplitScheduler(
             HeartbeatCache heartbeats,
@@ -87,16 +88,22 @@ public final class SplitScheduler {
         lookedMillis = nowMillis;
         busy.tick(state, heartbeats, nowMillis);
         notices.clear();
+        if (state.operations().split() != null) {
+            return;
+        }
+        due = "";
         if (!state.isPlaced()
                 || !state.operations().splitPolicy().isOn()
-                || state.operations().paused()
-                || state.operations().split() != null) {
+                || state.operations().paused()) {
             return;
         }
         SplitCheck check = new SplitCheck(state, heartbeats, isHealthy);
         for (Wanted wanted : wanted(state, check)) {
             ShardId id = wanted.shard().record().id();
             SplitCheck.Obstacle obstacle = check.obstacle(wanted.shard(), wanted.token(), false);
+            if (due.isEmpty() && (obstacle == null || !obstacle.isLasting())) {
+                due = "shard " + id + ", " + wanted.reason();
+            }
             if (obstacle == null && mayStart.test(id)) {
                 Split split = new Split(wanted.token(), state.nextShard(), groups.get());
                 proposals.propose(
@@ -173,6 +180,11 @@ public final class SplitScheduler {
         if (notices.size() < NOTICES_MOST) {
             notices.add(notice);
         }
+    }
+
+    /** The split that starts next, as soon as its shard allows; empty if none is due. */
+    public String due() {
+        return due;
     }
 
     /** A bounded number of human-readable notices about splits that need an operator. */
