@@ -18,7 +18,8 @@ start_ringkv() {
   local directory=$out/data/$1 shards=() file pid
   case "$1" in
     ringkv-default) ;;
-    ringkv-baseline) shards=(--shards 6) ;; # the first release has no --auto-split
+    ringkv-baseline) shards=(--shards 2) ;; # the first release has no --auto-split
+    ringkv-history) shards=(--shards 2 --auto-split off) ;;
     ringkv-[0-9]*) shards=(--shards "${1#*-}" --auto-split off) ;;
     *) shards=(--shards 6 --auto-split off) ;;
   esac

@@ -40,7 +40,7 @@ public final class FeatureGenerator {
         this.data = LoadGenerator.data(keys);
         this.csv = csv;
         // The baseline runs on its own client library, which may have neither transactions nor watches.
-        target = LoadGenerator.untilStarted(() -> system.equals("ringkv-6") || system.equals("ringkv-history")
+        target = LoadGenerator.untilStarted(() -> system.equals("ringkv-2") || system.equals("ringkv-history")
                 ? RingKvTarget.connect(endpoints, system.equals("ringkv-history"))
                 : LoadGenerator.connect(system, endpoints, keys, true));
     }

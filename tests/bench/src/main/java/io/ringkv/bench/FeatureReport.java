@@ -18,7 +18,7 @@ public final class FeatureReport {
     static final String ACK_TO_EVENT = "ack-to-event";
     static final String PUT_TO_EVENT = "put-to-event";
 
-    private static final String PLAIN = "ringkv-6";
+    private static final String PLAIN = "ringkv-2";
     private static final String HISTORY = "ringkv-history";
     private static final double NO_TARGET = Double.NaN;
 

@@ -13,11 +13,11 @@ final class FeatureReportTest {
     @Test
     void comparesATransactionWithThePutOfItsOwnRound() {
         String text = new FeatureReport(List.of(
-                        sample("ringkv-6", "1", "put", 10),
-                        sample("ringkv-6", Sample.WARM_UP, "txn-2-shards", 99),
-                        sample("ringkv-6", "2", "put", 2),
-                        sample("ringkv-6", "2", "txn-1-shard", 2.2),
-                        sample("ringkv-6", "2", "txn-2-shards", 6)))
+                        sample("ringkv-2", "1", "put", 10),
+                        sample("ringkv-2", Sample.WARM_UP, "txn-2-shards", 99),
+                        sample("ringkv-2", "2", "put", 2),
+                        sample("ringkv-2", "2", "txn-1-shard", 2.2),
+                        sample("ringkv-2", "2", "txn-2-shards", 6)))
                 .text();
 
         assertThat(text)
