@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
@@ -175,7 +176,9 @@ public final class ChildCopy {
             SessionCodec.decode(new ByteReader(sessions.record()), files.state().sessions());
         }
         ShardMeta meta = child.meta(replicaEpoch);
-        return child.split().equals(handover(parent.reader(), meta.shard())) ? files.finish(meta, POSITION) : null;
+        return Objects.equals(child.split(), handover(parent.reader(), meta.shard()))
+                ? files.finish(meta, POSITION)
+                : null;
     }
 
     private void stopTracking() {
