@@ -30,6 +30,7 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -195,8 +196,8 @@ final class InterruptedCommitIT {
         }
 
         void runUntil(Step last) {
-            while (done != last) {
-                done = Step.values()[done.ordinal() + 1];
+            for (Step step : EnumSet.range(done, last).stream().skip(1).toList()) {
+                done = step;
                 switch (done) {
                     case RESERVE -> throw new AssertionError("the constructor reserves");
                     case FIRST_PREPARE, SECOND_PREPARE -> parts.add(prepare(parts.size() + 1));
