@@ -2,6 +2,9 @@ package io.ringkv.process.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -28,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** Who gets through the handshake of a gRPC port, and as whom, when one company CA signs members and clients. */
 final class ProcessTlsTest {
@@ -118,6 +124,25 @@ final class ProcessTlsTest {
                         .as("from mode %d to mode %d", from, to)
                         .matches(expected);
             }
+        }
+    }
+
+    /** Opening the settings binds no port. */
+    @ParameterizedTest
+    @CsvSource({"127.0.0.1, false", "::1, false", "localhost, false", "0.0.0.0, true"})
+    void plaintextIsWarnedOfUnlessTheHostIsLoopback(String host, boolean isExposed) {
+        Logger logger = (Logger) LoggerFactory.getLogger(ProcessTls.class);
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try (ProcessTls tls = ProcessTls.open(TlsConfig.OFF, host, host)) {
+            assertThat(tls.status().getExposed()).isEqualTo(isExposed);
+            assertThat(log.list)
+                    .filteredOn(
+                            event -> event.getFormattedMessage().startsWith("event=plaintext-accepted host=" + host))
+                    .hasSize(isExposed ? 1 : 0);
+        } finally {
+            logger.detachAppender(log);
         }
     }
 

@@ -20,10 +20,12 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -132,6 +134,14 @@ public final class FakeShard implements ShardReader {
 
     /** Moves the revision, as entries of other servers' clients would. */
     public synchronized void setRevision(long revision) {
+        change(revision, meta == null ? 0 : meta.level());
+    }
+
+    public synchronized void setLevel(int level) {
+        change(meta == null ? 0 : meta.revision(), level);
+    }
+
+    private void change(long revision, int level) {
         ShardMeta old = meta;
         if (old != null) {
             meta = new ShardMeta(
@@ -144,7 +154,7 @@ public final class FakeShard implements ShardReader {
                     old.currentOperation(),
                     revision,
                     old.shardTimeMillis(),
-                    old.level(),
+                    level,
                     old.frozen(),
                     old.lowestRetainedRevision());
         }
@@ -330,7 +340,33 @@ public final class FakeShard implements ShardReader {
     }
 
     @Override
+    public <T> T queryHeap(Function<ShardView, T> query) {
+        return query(query);
+    }
+
+    @Override
     public <T> T query(Function<ShardView, T> query) {
-        throw new UnsupportedOperationException("this fake has no internal records");
+        ShardMeta now = Objects.requireNonNull(meta());
+        return query.apply(new ShardView() {
+            @Override
+            public ShardMeta meta() {
+                return now;
+            }
+
+            @Override
+            public ShardSummary summary() {
+                return FakeShard.this.summary();
+            }
+
+            @Override
+            public byte[] record(byte[] key) {
+                throw new UnsupportedOperationException("this fake has no internal records");
+            }
+
+            @Override
+            public StoreCursor cursor(byte[] from) {
+                throw new UnsupportedOperationException("this fake has no internal records");
+            }
+        });
     }
 }

@@ -14,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.GrantOp;
@@ -66,6 +67,19 @@ class ExpiryOperationsTest {
         return ((LeasesResult) Objects.requireNonNull(ExpiryQueries.leases(shard, operation.build(), 0, id -> true)
                         .body()))
                 .getLeasesCount();
+    }
+
+    @Test
+    void aShardRefusesLeasesBeyondItsLimitUntilOneEnds() {
+        ByteString first = grant();
+        for (int granted = 1; granted < Limits.MAX_LEASES; granted++) {
+            grant();
+        }
+        GrantOp more = GrantOp.newBuilder().setToken(7).setTtlMillis(5_000).build();
+
+        assertThat(shard.send(GRANT, more).code()).isEqualTo(ErrorCode.TOO_MANY_LEASES);
+        shard.send(REVOKE, of(first));
+        assertThat(shard.send(GRANT, more).code()).isEqualTo(ErrorCode.OK);
     }
 
     @Test
