@@ -95,7 +95,8 @@ public final class OperationDriver {
         if (elapsedMillis < backoffMillis()) {
             return new OperationAction.Wait("the next attempt");
         }
-        if (operation.step() == OperationStep.ADD && seen.leader() == null) {
+        if ((operation.step() == OperationStep.ADD || operation.step() == OperationStep.SPLIT)
+                && seen.leader() == null) {
             // Only a leader reports the size that sets the copy's timeout; do not discard a partial copy because of an
             // election.
             return act;
@@ -266,9 +267,16 @@ public final class OperationDriver {
         if (leader.isFencedPast(operation)) {
             return overtaken(leader.fenceEpoch());
         }
-        // A copy only shortens the pause, so the split does not fail for the lack of one.
+        // A late copy only lengthens the pause. A server that cannot write one could not create the child either.
         for (ServerId voter : committed.voters()) {
             ReplicaObservation replica = seen.replicas().get(voter);
+            if (replica != null
+                    && replica.copiedEpoch() == operation.epoch()
+                    && !replica.copyFailure().isEmpty()) {
+                return undo(
+                        UndoGoal.FAIL,
+                        "Server " + seen.name(voter) + " could not copy the lower half: " + replica.copyFailure());
+            }
             if (replica != null
                     && replica.copiedEpoch() != operation.epoch()
                     && elapsedMillis < limits.copyMillis(dataBytes())) {

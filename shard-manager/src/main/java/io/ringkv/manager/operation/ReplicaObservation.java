@@ -11,6 +11,7 @@ import java.util.Objects;
  * @param ledgerState what its ledger says
  * @param ledgerEpoch highest replica epoch its ledger has
  * @param copiedEpoch the epoch of the last split that need not wait for its copy
+ * @param copyFailure why that copy could not be written; empty if it could
  * @param isOpen its division is starting or running
  * @param isFitToLead it has applied what is committed, since its server last started, and that server does not stop
  * @param failure why the replica does not serve; empty if it does
@@ -22,6 +23,7 @@ public record ReplicaObservation(
         ReportedLedgerState ledgerState,
         long ledgerEpoch,
         long copiedEpoch,
+        String copyFailure,
         boolean isOpen,
         boolean isFitToLead,
         String failure) {

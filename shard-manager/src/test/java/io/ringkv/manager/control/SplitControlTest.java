@@ -12,7 +12,9 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.manager.control.admin.AdminHandler;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.log.SplitMessages;
+import io.ringkv.manager.operation.Operation;
 import io.ringkv.manager.operation.OperationOrder;
+import io.ringkv.manager.operation.OperationStep;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.Clusters;
@@ -175,6 +177,53 @@ class SplitControlTest extends LeadingManager {
     }
 
     @Test
+    void undoesASplitWhoseCopyCannotBeWritten() {
+        long epoch = fenceForSplit().epoch();
+
+        edit(1, report -> report.setCopiedEpoch(epoch).setCopyFailure("DISK_FULL"));
+
+        assertThat(server(1).beat()).noneMatch(Instruction::hasSplit);
+        pass(1);
+        assertThat(running().step()).isEqualTo(OperationStep.UNDO_FENCE);
+        assertThat(running().toString()).contains("Server s1 could not copy the lower half: DISK_FULL");
+    }
+
+    @Test
+    void keepsALongCopyThroughAnElection() {
+        fenceForSplit();
+        edit(1, report -> report.setDataBytes(1_000 * MIB));
+        pass(400);
+
+        ReplicaReport leading = Objects.requireNonNull(server(1).replicas.get(1));
+        server(1).replicas.put(1, Objects.requireNonNull(server(2).replicas.get(1)));
+        pass(2);
+        server(1).replicas.put(1, leading);
+        pass(1);
+
+        assertThat(running().step()).isEqualTo(OperationStep.SPLIT);
+        assertThat(running().attempt()).isEqualTo(1);
+    }
+
+    private Operation fenceForSplit() {
+        start(2, false);
+        split(1, false);
+        Operation operation = running();
+        edit(
+                1,
+                report -> report.setReplicaEpoch(operation.epoch())
+                        .setFenceOperation(operation.number())
+                        .clearVoters()
+                        .addAllVoters(List.of(id(1).value(), id(2).value(), id(3).value())));
+        pass(2);
+        assertThat(running().step()).isEqualTo(OperationStep.SPLIT);
+        return operation;
+    }
+
+    private Operation running() {
+        return Objects.requireNonNull(log.state().operations().split());
+    }
+
+    @Test
     void createsNoFirstReplicaFromAHandoverThatARecoveryMade() {
         start(2, false);
         applySplit(0);
@@ -308,7 +357,7 @@ class SplitControlTest extends LeadingManager {
     }
 
     private OperationOrder order() {
-        return Objects.requireNonNull(log.state().operations().split()).order();
+        return running().order();
     }
 
     private ChangeReply split(int shard, boolean force) {

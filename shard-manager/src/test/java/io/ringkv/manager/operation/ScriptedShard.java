@@ -210,6 +210,7 @@ final class ScriptedShard {
                             ledgerState,
                             epochs.getOrDefault(server, 0L),
                             0,
+                            "",
                             isOpen,
                             isOpen && !replaying.contains(server),
                             failed.contains(server) ? "a full disk" : ""));

@@ -153,6 +153,14 @@ public final class ReplicaEngines implements ShardEngines {
     }
 
     @Override
+    public void withdraw(Path directory) {
+        Prebuilt prebuilt = offered.remove(directory);
+        if (prebuilt != null) {
+            prebuilt.store().discard();
+        }
+    }
+
+    @Override
     public void verify(ShardId shard, int incarnation, SnapshotFile snapshot) throws IOException {
         SnapshotLoader.verify(shard, incarnation, snapshot);
     }

@@ -51,4 +51,7 @@ public interface ShardEngines {
     default void offer(Prebuilt prebuilt) {
         prebuilt.store().discard();
     }
+
+    /** Discards the store that was offered for this directory, if it has not been opened. */
+    default void withdraw(Path directory) {}
 }

@@ -62,7 +62,7 @@ public final class HostedReplica implements ShardReplica {
     private final AtomicBoolean steppingDown = new AtomicBoolean();
     private volatile @Nullable RaftDivision division;
     private volatile @Nullable ShardStateMachine machine;
-    private volatile long copiedEpoch;
+    private volatile Copied copied = new Copied(0, "");
     private volatile @Nullable ShardClock shardClock;
     /** Highest replica epoch of a fence that was proposed here; written by the thread that executes instructions. */
     private volatile long fenceProposed;
@@ -142,13 +142,20 @@ public final class HostedReplica implements ShardReplica {
         return machine;
     }
 
-    /** The replica epoch of the last split that need not wait for this server's copy any more; 0 if there is none. */
-    public long copiedEpoch() {
-        return copiedEpoch;
+    /**
+     * The last split that need not wait for this server's copy any more.
+     *
+     * @param epoch its replica epoch; 0 if there is none
+     * @param failure why the copy could not be written; empty if it could
+     */
+    public record Copied(long epoch, String failure) {}
+
+    public Copied copied() {
+        return copied;
     }
 
-    public void copiedFor(long epoch) {
-        copiedEpoch = epoch;
+    public void setCopied(Copied last) {
+        copied = last;
     }
 
     /** The current state of the division. */

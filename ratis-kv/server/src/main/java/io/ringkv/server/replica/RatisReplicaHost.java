@@ -147,7 +147,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                 Instruction.ActionCase.TRANSFER_LEADER,
                 new TransferAction(self, replicas, leaders, failures, config.electionTimeoutMaxMillis()));
         actions.put(Instruction.ActionCase.FENCE, new FenceAction(leaders, entries));
-        actions.put(Instruction.ActionCase.PREPARE, new PrepareAction(self, paths, newReplicas, steps));
+        actions.put(Instruction.ActionCase.PREPARE, new PrepareAction(self, paths, newReplicas, copies, steps));
         actions.put(Instruction.ActionCase.ADD_VOTER, voterChange);
         actions.put(Instruction.ActionCase.REMOVE_VOTER, voterChange);
         actions.put(Instruction.ActionCase.END_STAGING, new EndStagingAction(leaders));
@@ -158,7 +158,7 @@ public final class RatisReplicaHost implements ReplicaHost {
                         self, paths, ledger, replicas, opener, newReplicas, config.engines(), entries, steps));
         actions.put(
                 Instruction.ActionCase.CLEAN,
-                new DeleteReplicaAction(self, paths, ledger, replicas, opener, this::execute, steps));
+                new DeleteReplicaAction(self, paths, ledger, replicas, opener, copies, this::execute, steps));
         actions.put(Instruction.ActionCase.SET_LEVEL, new SetLevelAction(leaders, entries));
         InstructionAction split = new SplitAction(leaders, entries, this::execute);
         actions.put(Instruction.ActionCase.SPLIT, split);

@@ -116,6 +116,7 @@ final class ReplicaReports {
                 .setDataBytes(stats.dataBytes());
         addDigests(report, replica.digests());
         if (meta != null) {
+            HostedReplica.Copied copied = replica.copied();
             report.setRangeEpoch(meta.rangeEpoch())
                     .setReplicaEpoch(meta.replicaEpoch())
                     .setFenceOperation(meta.currentOperation())
@@ -123,7 +124,8 @@ final class ReplicaReports {
                     .setRevision(meta.revision())
                     .setRange(ShardMapMessages.toMessage(meta.range()))
                     .setSessionBytes(stats.sessionBytes())
-                    .setCopiedEpoch(replica.copiedEpoch())
+                    .setCopiedEpoch(copied.epoch())
+                    .setCopyFailure(copied.failure())
                     .setRestoring(meta.frozen());
             if (replica.serving()) {
                 report.setLoad(replica.load().report(meta.range()));

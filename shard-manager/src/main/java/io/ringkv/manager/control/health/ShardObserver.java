@@ -189,6 +189,7 @@ public final class ShardObserver {
                         : report == null ? ReportedLedgerState.NOTHING : ledgerState(report.getLedgerState()),
                 report == null ? 0 : report.getLedgerReplicaEpoch(),
                 report == null ? 0 : report.getCopiedEpoch(),
+                report == null ? "" : report.getCopyFailure(),
                 report != null && isOpen(report),
                 isFitToLead.test(server, shard),
                 report == null ? "" : report.getFailure());

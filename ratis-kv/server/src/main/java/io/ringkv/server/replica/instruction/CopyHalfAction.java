@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies the half of a shard that a split is about to give away, and keeps the copy up to date until the child is created from
- * it. The copy only saves time: without a usable one, the child is created from a new copy after the split.
+ * it. Without a usable copy, the child is created from a new one after the split. If the copy cannot be written, that would fail
+ * too, so the failure is reported and the manager undoes the split.
  *
  * <p>A cluster runs one split at a time, so a server has at most one copy. It lies in the child's store directory, which a
  * restart deletes. Thread-safe.
@@ -69,9 +70,11 @@ public final class CopyHalfAction implements InstructionAction {
             return SKIPPED;
         }
         int behind = -1;
+        String failure = "";
         try {
             Running present = running;
-            if (parent.copiedEpoch() != order.epoch() && (present == null || !isWanted(present))) {
+            present = present != null && present.group().equals(order.group()) && isWanted(present) ? present : null;
+            if (parent.copied().epoch() != order.epoch() && present == null) {
                 discard();
                 TokenRange half = new TokenRange(meta.range().startExclusive(), token);
                 ChildCopy copy = ChildCopy.beforeSplit(source(parent), half, target(order.group()));
@@ -79,16 +82,18 @@ public final class CopyHalfAction implements InstructionAction {
                 running = present;
             }
             behind = present == null ? 0 : present.copy().catchUp();
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | Error e) {
+            // Errors too: MapDB throws them, and the copy may then lack a change that its digest has.
             LOG.warn("event=half-not-copied shard={} cause=\"{}\"", meta.shard(), e.toString());
+            failure = e instanceof EngineClosedException ? "" : e.toString();
         }
         if (behind < 0) {
-            discard();
+            discard(order.group());
             delete(order.group());
         }
-        if (behind <= READY_KEYS && parent.copiedEpoch() != order.epoch()) {
+        if (behind <= READY_KEYS && (parent.copied().epoch() != order.epoch() || !failure.isEmpty())) {
             LOG.info("event=half-copied shard={} usable={}", meta.shard(), behind >= 0);
-            parent.copiedFor(order.epoch());
+            parent.setCopied(new HostedReplica.Copied(order.epoch(), failure));
         }
         return EXECUTED;
     }
@@ -127,9 +132,8 @@ public final class CopyHalfAction implements InstructionAction {
                 && present.parent().equals(parent)) {
             running = null;
             built = finish(present.copy(), order, child);
-        } else if (present != null && present.group().equals(order.group())) {
-            discard();
         }
+        discard(order.group());
         if (built == null) {
             built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
         }
@@ -179,10 +183,26 @@ public final class CopyHalfAction implements InstructionAction {
         }
     }
 
+    /** Waits only for a copy for this group. */
+    private void discard(GroupId child) {
+        Running present = running;
+        if (present != null && present.group().equals(child)) {
+            discard(present);
+        }
+    }
+
+    /**
+     * Releases whatever was copied for this group and has not been opened. An instruction calls this before it deletes or
+     * reuses the group's store directory; discarding the copy later would delete the files of the new replica.
+     */
+    void forget(GroupId group) {
+        discard(group);
+        engines.withdraw(OpenedReplica.engineDirectory(paths.store(group)));
+    }
+
     /** Deletes the running copy, if there is one. */
     public synchronized void discard() {
         Running present = running;
-        running = null;
         if (present != null) {
             try {
                 present.copy().discard();
@@ -190,6 +210,7 @@ public final class CopyHalfAction implements InstructionAction {
                 LOG.warn("event=copy-not-closed group={}", present.group(), e);
             }
             delete(present.group());
+            running = null;
         }
     }
 

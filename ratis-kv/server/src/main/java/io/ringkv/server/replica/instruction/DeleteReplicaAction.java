@@ -47,6 +47,7 @@ public final class DeleteReplicaAction implements InstructionAction {
     private final ReplicaLedger ledger;
     private final HostedReplicas replicas;
     private final ReplicaOpener opener;
+    private final CopyHalfAction copies;
     private final Executor control;
     private final DiskSteps steps;
 
@@ -56,6 +57,7 @@ public final class DeleteReplicaAction implements InstructionAction {
             ReplicaLedger ledger,
             HostedReplicas replicas,
             ReplicaOpener opener,
+            CopyHalfAction copies,
             Executor control,
             DiskSteps steps) {
         this.self = self;
@@ -63,6 +65,7 @@ public final class DeleteReplicaAction implements InstructionAction {
         this.ledger = ledger;
         this.replicas = replicas;
         this.opener = opener;
+        this.copies = copies;
         this.control = control;
         this.steps = steps;
     }
@@ -163,6 +166,7 @@ public final class DeleteReplicaAction implements InstructionAction {
         }
         DurableFiles.deleteTree(directory.path());
         steps.made(order.group(), DiskSteps.Step.LOG_DELETED);
+        copies.forget(order.group());
         DurableFiles.deleteTree(paths.store(order.group()));
         steps.made(order.group(), DiskSteps.Step.STORE_DELETED);
         if (existed) {

@@ -26,12 +26,15 @@ public final class PrepareAction implements InstructionAction {
     private final ServerId self;
     private final ReplicaPaths paths;
     private final NewReplicas newReplicas;
+    private final CopyHalfAction copies;
     private final DiskSteps steps;
 
-    public PrepareAction(ServerId self, ReplicaPaths paths, NewReplicas newReplicas, DiskSteps steps) {
+    public PrepareAction(
+            ServerId self, ReplicaPaths paths, NewReplicas newReplicas, CopyHalfAction copies, DiskSteps steps) {
         this.self = self;
         this.paths = paths;
         this.newReplicas = newReplicas;
+        this.copies = copies;
         this.steps = steps;
     }
 
@@ -60,6 +63,7 @@ public final class PrepareAction implements InstructionAction {
 
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
         DurableFiles.deleteTree(directory.path());
+        copies.forget(entry.group());
         DurableFiles.deleteTree(paths.store(entry.group()));
         steps.made(order.group(), DiskSteps.Step.LEFTOVERS_DELETED);
 
