@@ -62,7 +62,7 @@ public final class MemberNames {
     public static Optional<ServerStatus> findServer(String name, ClusterStatus status) {
         String wanted = mayBeAddress(name) ? resolve(name, servers(status)) : name;
         return status.getServersList().stream()
-                .filter(server -> member(server.getServer()).isPresentAs(wanted))
+                .filter(server -> member(server).isPresentAs(wanted))
                 .findFirst();
     }
 
@@ -121,10 +121,7 @@ public final class MemberNames {
     }
 
     private static List<Member> servers(ClusterStatus status) {
-        return status.getServersList().stream()
-                .map(ServerStatus::getServer)
-                .map(MemberNames::member)
-                .toList();
+        return status.getServersList().stream().map(MemberNames::member).toList();
     }
 
     private static List<Member> managers(ClusterStatus status) {
@@ -134,7 +131,8 @@ public final class MemberNames {
                 .toList();
     }
 
-    private static Member member(ServerRecord server) {
+    private static Member member(ServerStatus status) {
+        ServerRecord server = status.getServer();
         return new Member(
                 server.getLabel(),
                 new ServerId(server.getServerId()).toString(),
@@ -143,7 +141,7 @@ public final class MemberNames {
                         server.getClientAddress(),
                         server.getPeerAddress(),
                         server.getRaftAddress(),
-                        server.getHttpAddress()));
+                        status.getVitals().getHttpAddress()));
     }
 
     private static Member member(ManagerRecord manager) {

@@ -1,15 +1,18 @@
 package io.ringkv.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.common.DamagedBytes;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.Answer;
 import io.ringkv.rpc.ClusterPlan;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -73,6 +76,28 @@ final class DamagedInputTest {
         for (int round = 0; round < ROUNDS; round++) {
             String damaged = new String(DamagedBytes.of(lines, random), StandardCharsets.UTF_8);
             check(round, CommandRun.withInput(client, damaged, "batch"));
+        }
+    }
+
+    @Test
+    void aProfileIsReadOrRefusedByName() throws IOException {
+        SplittableRandom random = new SplittableRandom(seed);
+        Path file =
+                Files.createDirectories(directory.resolve("ringkv/profiles")).resolve("test.conf");
+        byte[] whole = "endpoints = https://a:1,[::1]:2 # both\ntimeout: '1m30s'\ntls-ca = ~/ca.pem\nuser = \"ann\"\n"
+                .getBytes(StandardCharsets.UTF_8);
+        for (int round = 0; round < 10 * ROUNDS; round++) {
+            Files.write(file, DamagedBytes.of(whole, random));
+
+            Throwable failure =
+                    catchThrowable(() -> Profile.read("test", Map.of("XDG_CONFIG_HOME", directory.toString())));
+
+            if (failure != null) {
+                assertThat(failure)
+                        .as("seed %d, round %d", seed, round)
+                        .isInstanceOf(RingKvException.class)
+                        .hasMessageContaining("test.conf");
+            }
         }
     }
 

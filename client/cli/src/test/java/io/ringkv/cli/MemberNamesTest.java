@@ -9,6 +9,7 @@ import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.ServerRecord;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
+import io.ringkv.rpc.Vitals;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -41,6 +42,7 @@ final class MemberNamesTest {
         "http://127.0.0.1:7400/, s1",
         "localhost:7400, s1",
         "127.0.0.1:7401, s1",
+        "127.0.0.1:7403, s1",
         "127.0.0.2:7410, s2",
         "127.0.0.2, s2",
         "s5.east, s5.east",
@@ -103,6 +105,7 @@ final class MemberNamesTest {
 
     private static ServerStatus.Builder server(long id, String label, String host, int port, ServerState state) {
         return ServerStatus.newBuilder()
+                .setVitals(Vitals.newBuilder().setHttpAddress(host + ":" + (port + 3)))
                 .setServer(ServerRecord.newBuilder()
                         .setServerId(id)
                         .setLabel(label)

@@ -123,7 +123,8 @@ final class BasicOperationsIT {
 
         assertThatThrownBy(() -> blocking.batch(batch.build()))
                 .isInstanceOfSatisfying(
-                        RingKvException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.BATCH_SPANS_SHARDS));
+                        RingKvException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.BATCH_SPANS_SHARDS))
+                .hasMessageContaining("ringkv txn");
         assertThat(cluster.servers()).allMatch(server -> server.requests().isEmpty());
     }
 

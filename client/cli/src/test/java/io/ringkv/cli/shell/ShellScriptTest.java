@@ -1,6 +1,7 @@
 package io.ringkv.cli.shell;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -8,6 +9,7 @@ import io.ringkv.cli.CliContext;
 import io.ringkv.cli.CommandRun;
 import io.ringkv.cli.Main;
 import io.ringkv.cli.MemoryClient;
+import io.ringkv.cli.data.PutCommand;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -15,11 +17,16 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
 
 final class ShellScriptTest {
     private static final String FIRST = "localhost:1";
@@ -186,6 +193,55 @@ final class ShellScriptTest {
         CommandRun run = shell("put a 1\nget a -o raw\n", "-o", "jsonl", "--timeout", "9s");
 
         assertThat(run.out()).startsWith("{\"schema\"").endsWith("}\n1");
+    }
+
+    @Test
+    void printIsStatus() {
+        CommandRun print = shell("print -o json");
+
+        assertThat(print.out())
+                .startsWith("{")
+                .isEqualTo(shell("status -o json").out());
+    }
+
+    @ParameterizedTest
+    @EnumSource(Syntax.class)
+    void anyTextIsParsedOrRefusedAsMalformed(Syntax syntax) {
+        long seed = Long.getLong("ringkv.seed", System.nanoTime());
+        SplittableRandom random = new SplittableRandom(seed);
+        CommandSpec root = CommandSpec.create().addSubcommand("put", new CommandLine(new PutCommand()));
+        List<String> pieces = List.of(
+                "put ",
+                "k",
+                " ",
+                "\n",
+                "\r",
+                ";",
+                "\"",
+                "'",
+                "\\",
+                "{",
+                "}",
+                "[",
+                "]",
+                "#",
+                "-",
+                "--",
+                "-o",
+                "--timeout",
+                "=",
+                "\ud83d");
+        for (int round = 0; round < 5_000 * Integer.getInteger("ringkv.fuzz.times", 1); round++) {
+            String text = random.ints(random.nextInt(12), 0, pieces.size())
+                    .mapToObj(pieces::get)
+                    .collect(Collectors.joining());
+
+            Throwable failure = catchThrowable(() -> LineParser.parse(text, syntax, root));
+
+            if (failure != null) {
+                assertThat(failure).as("seed %d: %s", seed, text).hasMessageStartingWith("INPUT_MALFORMED");
+            }
+        }
     }
 
     @Test

@@ -51,6 +51,16 @@ final class ServerSettingsTest {
         assertThat(ServerSettings.eventLoops(config, cores)).isEqualTo(expected);
     }
 
+    @ParameterizedTest
+    @CsvSource({"4, 1048576", "0, 0"})
+    void theReadCacheHasTheDimensionsThatAreSetAndNoSizeWithoutWays(int ways, long bytes) {
+        Config config = new ConfigLoader(ServerSettings.all())
+                .flags(Map.of("cache.sets", "64", "cache.ways", Integer.toString(ways), "cache.size", "1MiB"))
+                .load();
+
+        assertThat(ServerConfig.of(config).cache()).isEqualTo(new ServerConfig.Cache(64, ways, bytes));
+    }
+
     @Test
     void electionTimeoutsThatContradictEachOtherAreRefused() {
         Config config = new ConfigLoader(ServerSettings.all())
