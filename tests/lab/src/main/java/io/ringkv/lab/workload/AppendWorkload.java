@@ -34,7 +34,7 @@ import java.util.stream.Stream;
  * <p>The lists come in groups that lie on one shard, so that a multi-get and a batch of a group are atomic. Every
  * read records a whole list, so a group is replaced by a new generation after a few appends.
  *
- * <p>Every fourth caller provokes reads that meet the lock of a committed transaction ({@link Interleavings}).
+ * <p>Every fourth caller provokes plain operations that meet the lock of a transaction ({@link Interleavings}).
  */
 final class AppendWorkload implements Workload {
     private static final int LISTS_PER_GROUP = 3;
@@ -249,12 +249,12 @@ final class AppendWorkload implements Workload {
     }
 
     /**
-     * A caller that reads a list after its transaction is acknowledged and before its shard has been told. It sends no
-     * COMMIT, so the lock stays until the home's leader does. Each round has new lists that no other caller uses, so it
+     * A caller that uses a list while a transaction has it locked. It sends no COMMIT, so the lock stays until the
+     * home's leader does. Each round has new lists that no other caller uses, so it
      * does not depend on the throughput or on what other callers do.
      */
     private final class Interleavings implements Operator {
-        private static final int KINDS = 4;
+        private static final int KINDS = 5;
 
         private final int team;
         private final SplittableRandom random;
@@ -287,6 +287,10 @@ final class AppendWorkload implements Workload {
             if (kind == KINDS - 1) {
                 return multiGetPastTwoLocks(home, group, access);
             }
+            if (kind == KINDS - 2) {
+                writeBetweenPrepareAndCommit(home, group, access);
+                return entries(reads, access);
+            }
             MicroOperation read = reads.get(0);
             access.alongside(commitLeavingLock(home, group, 0));
             access.alongside(kind == 0 ? get(read) : kind == 1 ? multiGet(read) : scan(read));
@@ -316,6 +320,21 @@ final class AppendWorkload implements Workload {
                 return answer(List.of(plain));
             }));
             return Futures.await(waiting).entries();
+        }
+
+        /**
+         * A plain write appends to a list that a prepared transaction has read as empty. The write must wait until the shard
+         * has aborted the part, and then the TXN is refused.
+         */
+        private void writeBetweenPrepareAndCommit(String home, String group, Access access) {
+            MicroOperation read = readsOf(group).get(0);
+            MicroOperation write = first(home, 0);
+            StepwiseCommit commit = StepwiseCommit.writingIfAbsent(access, puts(List.of(write)), key(read));
+            if (commit.prepare()) {
+                access.alongside(compareAndSet(List.of(first(group, 0))));
+                List<MicroOperation> steps = List.of(read, write);
+                access.alongside(call(steps, other -> applied(commit.decide(), steps)));
+            }
         }
 
         private Call commitLeavingLock(String home, String group, int list) {

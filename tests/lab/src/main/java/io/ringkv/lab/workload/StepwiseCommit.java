@@ -55,8 +55,7 @@ final class StepwiseCommit {
     static StepwiseCommit writing(Access access, Batch batch) {
         NavigableMap<ShardId, PrepareOp.Builder> byShard = new TreeMap<>();
         for (BatchItem item : batch.toOperation().getItemsList()) {
-            ShardId shard = access.shardOf(Bytes.copyOf(TxnMessages.keyOf(item).toByteArray()));
-            byShard.computeIfAbsent(shard, first -> PrepareOp.newBuilder())
+            byShard.computeIfAbsent(shardOf(item, access), first -> PrepareOp.newBuilder())
                     .addWritesBuilder()
                     .setItem(item);
         }
@@ -64,6 +63,23 @@ final class StepwiseCommit {
         StepwiseCommit commit = new StepwiseCommit(access, home, byShard.tailMap(home, false));
         commit.txn.addAllWrites(byShard.firstEntry().getValue().getWritesList());
         return commit;
+    }
+
+    /** Begins to commit a batch for one shard, in a transaction that has found a key of another shard absent. */
+    static StepwiseCommit writingIfAbsent(Access access, Batch batch, Bytes absent) {
+        PrepareOp.Builder part = PrepareOp.newBuilder();
+        part.addChecksBuilder()
+                .setKey(ByteString.copyFrom(absent.toByteArray()))
+                .setModRevision(0);
+        List<BatchItem> items = batch.toOperation().getItemsList();
+        StepwiseCommit commit =
+                new StepwiseCommit(access, shardOf(items.get(0), access), Map.of(access.shardOf(absent), part));
+        items.forEach(item -> commit.txn.addWritesBuilder().setItem(item));
+        return commit;
+    }
+
+    private static ShardId shardOf(BatchItem item, Access access) {
+        return access.shardOf(Bytes.copyOf(TxnMessages.keyOf(item).toByteArray()));
     }
 
     /** Begins to take shared locks on keys of one shard, as a read-only transaction does after repeated conflicts. */
