@@ -152,6 +152,9 @@ public final class ManagerProcess implements AutoCloseable {
         }
         this.raft = ManagerRaft.start(directory.identity().id(), ratis(ports.raft()), clock, new Events());
         closing.add(() -> closeLog(marker));
+        // Closed after the control thread has ended, because its periodic tasks open connections.
+        this.channels =
+                closing.add(new ChannelCache(loops.withAuthorization(access::memberAuthorization), CHANNELS_MAX));
         this.controlThread = Threads.timer("manager-control");
         closing.add(() -> Threads.end(controlThread));
         this.control = new ManagerControl(
@@ -164,8 +167,6 @@ public final class ManagerProcess implements AutoCloseable {
                 wallClock,
                 clock,
                 controlThread);
-        this.channels =
-                closing.add(new ChannelCache(loops.withAuthorization(access::memberAuthorization), CHANNELS_MAX));
         this.members = new MemberControl(
                 directory.identity().id(),
                 config.members(),
