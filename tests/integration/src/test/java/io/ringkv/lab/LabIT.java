@@ -158,8 +158,8 @@ final class LabIT {
     @ParameterizedTest
     @ValueSource(strings = {"bank", "append"})
     void aRunOfTransactionsCanBeCheckedReportedAndReplayed(String workload) throws IOException {
-        Path run = directory.resolve("run");
-        String again = directory.resolve("again").toString();
+        Path run = directory.resolve(workload + "-first");
+        String again = directory.resolve(workload + "-again").toString();
         String options = "lab run --workload " + workload + " --time 5s --callers 4 --timeout 30s --endpoints "
                 + cluster.endpoints() + " --out";
 
