@@ -250,8 +250,8 @@ final class AppendWorkload implements Workload {
 
     /**
      * A caller that uses a list while a transaction has it locked. It sends no COMMIT, so the lock stays until the
-     * home's leader does. Each round has new lists that no other caller uses, so it
-     * does not depend on the throughput or on what other callers do.
+     * home's leader does. Each round has new lists that no other caller uses, so it does not depend on the throughput
+     * or on what other callers do.
      */
     private final class Interleavings implements Operator {
         private static final int KINDS = 5;
@@ -283,18 +283,20 @@ final class AppendWorkload implements Workload {
         /** Returns a multi-get of the group. */
         private Map<Bytes, KeyValue> provoke(String home, String group, Access access) {
             List<MicroOperation> reads = readsOf(group);
-            int kind = (int) ((team + round++) % KINDS);
-            if (kind == KINDS - 1) {
-                return multiGetPastTwoLocks(home, group, access);
-            }
-            if (kind == KINDS - 2) {
-                writeBetweenPrepareAndCommit(home, group, access);
-                return entries(reads, access);
-            }
-            MicroOperation read = reads.get(0);
+            return switch ((int) ((team + round++) % KINDS)) {
+                case 0 -> readBehindCommit(home, group, get(reads.get(0)), access);
+                case 1 -> readBehindCommit(home, group, multiGet(reads.get(0)), access);
+                case 2 -> readBehindCommit(home, group, scan(reads.get(0)), access);
+                case 3 -> writeBetweenPrepareAndCommit(home, group, access);
+                default -> multiGetPastTwoLocks(home, group, access);
+            };
+        }
+
+        /** Reads the first list after its transaction is acknowledged and before its shard has been told. */
+        private Map<Bytes, KeyValue> readBehindCommit(String home, String group, Call read, Access access) {
             access.alongside(commitLeavingLock(home, group, 0));
-            access.alongside(kind == 0 ? get(read) : kind == 1 ? multiGet(read) : scan(read));
-            return entries(reads, access);
+            access.alongside(read);
+            return entries(readsOf(group), access);
         }
 
         /**
@@ -326,7 +328,7 @@ final class AppendWorkload implements Workload {
          * A plain write appends to a list that a prepared transaction has read as empty. The write must wait until the shard
          * has aborted the part, and then the TXN is refused.
          */
-        private void writeBetweenPrepareAndCommit(String home, String group, Access access) {
+        private Map<Bytes, KeyValue> writeBetweenPrepareAndCommit(String home, String group, Access access) {
             MicroOperation read = readsOf(group).get(0);
             MicroOperation write = first(home, 0);
             StepwiseCommit commit = StepwiseCommit.writingIfAbsent(access, puts(List.of(write)), key(read));
@@ -335,6 +337,7 @@ final class AppendWorkload implements Workload {
                 List<MicroOperation> steps = List.of(read, write);
                 access.alongside(call(steps, other -> applied(commit.decide(), steps)));
             }
+            return entries(readsOf(group), access);
         }
 
         private Call commitLeavingLock(String home, String group, int list) {
