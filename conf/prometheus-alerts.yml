@@ -1,4 +1,4 @@
-# Prometheus alert rules. Each cluster is one job, whose name begins with "ringkv". See docs/monitoring.md.
+# Prometheus alert rules. Each cluster is one job, whose name begins with "ringkv". See docs/operate/monitor.md.
 groups:
   - name: ringkv
     rules:
@@ -55,7 +55,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has found that committed writes were lost."
-          description: "Run `ringkv doctor`, and see docs/restoring.md."
+          description: "Run `ringkv doctor`, and see docs/operate/disaster-recovery.md."
 
       - alert: RingKvRequestsFailing
         expr: |
@@ -65,7 +65,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The servers of {{ $labels.job }} fail {{ $value | humanizePercentage }} of the requests."
-          description: "The label `outcome` names the cause; see docs/errors.md."
+          description: "The label `outcome` names the cause; see docs/reference/errors.md."
 
       - alert: RingKvSlowFsync
         expr: histogram_quantile(0.99, rate(ringkv_raft_fsync_duration_seconds_bucket[5m])) > 0.25
@@ -113,14 +113,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free, and is or will soon be nearly full."
-          description: "See docs/sizing.md."
+          description: "See docs/operate/configure.md."
 
       - alert: RingKvDiskFull
         expr: ringkv_disk_read_only == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses new data because its disk is full."
-          description: "See docs/troubleshooting.md."
+          description: "See docs/operate/troubleshooting.md."
 
       - alert: RingKvHeapNearlyFull
         expr: jvm_gc_live_data_size_bytes{job=~"ringkv.*"} / (jvm_gc_max_data_size_bytes > 0) > 0.9
@@ -128,7 +128,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the heap of {{ $labels.instance }} is in use after a collection."
-          description: "Raise its heap; see docs/sizing.md."
+          description: "Raise its heap; see docs/operate/configure.md."
 
       - alert: RingKvFileLimitNear
         expr: process_files_open_files{job=~"ringkv.*"} / process_files_max_files > 0.8
@@ -136,7 +136,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open-file limit."
-          description: "Raise the limit; see docs/deploying.md."
+          description: "Raise the limit; see docs/operate/install.md."
 
       - alert: RingKvCertificateExpiring
         expr: (ringkv_tls_expiry_timestamp_seconds > 0) - time() < 30 * 86400
@@ -144,7 +144,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The certificate of {{ $labels.instance }} or its CA expires in {{ $value | humanizeDuration }}."
-          description: "Renew it; see docs/security.md."
+          description: "Renew it; see docs/operate/security.md."
 
       - alert: RingKvCertificateRejected
         expr: ringkv_tls_reload_rejected == 1
@@ -152,4 +152,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} rejects its TLS files, and would fail to restart."
-          description: "ringkv doctor says why; see docs/security.md."
+          description: "ringkv doctor says why; see docs/operate/security.md."

@@ -1,5 +1,5 @@
 # Scrapes the cluster that `scripts/cluster up` starts. Use one job for each cluster, with a name that
-# begins with "ringkv". See docs/monitoring.md.
+# begins with "ringkv". See docs/operate/monitor.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

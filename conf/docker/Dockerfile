@@ -1,4 +1,4 @@
-# An image with the Debian package. It was validated, but never built or run; see docs/packages.md#docker.
+# An image with the Debian package. It was validated, but never built or run; see docs/operate/install.md#docker.
 #
 #   scripts/package
 #   docker build -f conf/docker/Dockerfile -t ringkv:local target/package

@@ -1,5 +1,5 @@
 # Three managers, three servers, and a job that bootstraps the cluster.
-# This file was validated, but never run; see docs/packages.md#kubernetes.
+# This file was validated, but never run; see docs/operate/install.md#kubernetes.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,5 +1,5 @@
 # Starts JVMs from a class data sharing archive, which shortens the start of every process; see
-# docs/cli.md#start-up-time. Source this file after toolchain_for_running, container.sh and jit.sh.
+# docs/reference/cli.md#start-up-time. Source this file after toolchain_for_running, container.sh and jit.sh.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # the launcher uses CLASS_PATH
 # shellcheck disable=SC2030,SC2031 # the functions that use jvm and new run in the subshell that sets them

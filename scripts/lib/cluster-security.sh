@@ -35,7 +35,7 @@ finish_securing() {
   [ -e "$dir/tls/admin-added" ] || enable_authentication
   restore='' act_as_client
   say "All ports require TLS; the CA and the certificates are in $dir/tls"
-  say "The user admin signs in with client.crt; see docs/users.md for more users"
+  say "The user admin signs in with client.crt; see docs/operate/users.md for more users"
 }
 
 # Only once, because the operator may later change the user or disable authentication.

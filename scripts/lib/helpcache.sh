@@ -1,4 +1,4 @@
-# Prints the list of commands without starting a JVM; see docs/cli.md#start-up-time. Source this file after classdata.sh.
+# Prints the list of commands without starting a JVM; see docs/reference/cli.md#start-up-time. Source this file after classdata.sh.
 # shellcheck shell=bash
 
 # Prints the page of `ringkv --help` as this distribution printed it before, and saves it first if necessary. Fails if

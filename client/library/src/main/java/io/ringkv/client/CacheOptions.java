@@ -7,7 +7,7 @@ import io.ringkv.common.limit.LimitChecks;
 import java.util.Optional;
 
 /**
- * The options of a client's cache for {@code get}; see docs/cache.md. Immutable; each {@code with} method returns a modified
+ * The options of a client's cache for {@code get}; see docs/guide/cache.md. Immutable; each {@code with} method returns a modified
  * copy.
  *
  * @param watchedPrefix the keys that are watched; empty in validated mode

@@ -2,7 +2,7 @@ package io.ringkv.common;
 
 /**
  * The feature levels that this release supports. A level names what may be written to logs and snapshots, and how it is
- * applied. Code that applies a log goes by the level in its state, never by {@link #HIGHEST}. See docs/upgrading.md.
+ * applied. Code that applies a log goes by the level in its state, never by {@link #HIGHEST}. See docs/operate/upgrade.md.
  */
 public final class FeatureLevel {
     /** The level of the first release, and of every empty log. */

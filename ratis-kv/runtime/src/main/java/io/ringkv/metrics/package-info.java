@@ -1,4 +1,4 @@
-/** The metrics of a server or manager, and their Prometheus text format. See docs/monitoring.md. */
+/** The metrics of a server or manager, and their Prometheus text format. See docs/operate/monitor.md. */
 @NullMarked
 package io.ringkv.metrics;
 

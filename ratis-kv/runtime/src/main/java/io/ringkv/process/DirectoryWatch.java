@@ -99,7 +99,7 @@ public final class DirectoryWatch {
                 .sentence("The data directory " + directory + " was deleted, moved or replaced while in use")
                 .reason(reason)
                 .advice("If it was moved, start the process with the new path. Before you start it from a copy, read"
-                        + " docs/restoring.md")
+                        + " docs/operate/disaster-recovery.md")
                 .detail("directory", directory)
                 .build();
     }

@@ -1,5 +1,5 @@
 /**
- * Rebuilds a manager group that has lost its majority, as a new Raft group with one member. See docs/recovery.md.
+ * Rebuilds a manager group that has lost its majority, as a new Raft group with one member. See docs/operate/disaster-recovery.md.
  *
  * <p>Invariants:
  *

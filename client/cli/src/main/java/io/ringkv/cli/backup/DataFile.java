@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.function.ObjIntConsumer;
 import java.util.zip.CRC32C;
 
-/** The records of one shard, in checksummed chunks. The format is specified in docs/formats.md. */
+/** The records of one shard, in checksummed chunks. The format is specified in docs/internals/formats.md. */
 final class DataFile {
     private static final byte[] MAGIC = "RKBACK\r\n".getBytes(US_ASCII);
     private static final int CHUNK_HEADER_BYTES = 8;

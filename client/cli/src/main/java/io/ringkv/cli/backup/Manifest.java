@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a backup holds. The file is specified in docs/formats.md.
+ * What a backup holds. The file is specified in docs/internals/formats.md.
  *
  * @param level the feature level of the cluster
  * @param usersChecksum the SHA-256 of the file with the users and roles; empty if there is none

@@ -7,7 +7,7 @@ import java.util.HexFormat;
 
 /**
  * The number of records in a set, and a digest of them that does not depend on their order. It is part of the backup
- * format; see docs/formats.md.
+ * format; see docs/internals/formats.md.
  */
 public record RecordDigest(long records, long high, long low) {
     static final RecordDigest EMPTY = new RecordDigest(0, 0, 0);

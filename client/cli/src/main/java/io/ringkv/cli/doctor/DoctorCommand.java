@@ -90,7 +90,7 @@ public final class DoctorCommand extends ClientCommand {
                     String.valueOf(e.getMessage()),
                     "The state of the cluster is unknown.",
                     FailureStatus.isTlsMismatch(e)
-                            ? "Check --tls-ca and the certificates; see docs/security.md."
+                            ? "Check --tls-ca and the certificates; see docs/operate/security.md."
                             : "Start the cluster's processes, or give their addresses with --endpoints HOST:PORT."));
         }
     }

@@ -28,7 +28,7 @@ final class RestoreChecks {
                     "Acknowledged changes may be gone, because a process was started from an older copy of its data"
                             + " directory. The cluster continues without them.",
                     "ringkv status names the logs that are kept in quarantine/. Save what you need from them (see"
-                            + " docs/restoring.md), then run ringkv recover acknowledge."));
+                            + " docs/operate/disaster-recovery.md), then run ringkv recover acknowledge."));
         } else if (view.status().getComplete()) {
             found.add(DoctorFinding.ok("data loss", "no process reports that committed entries are missing"));
         }
@@ -38,7 +38,7 @@ final class RestoreChecks {
                     "it ends at ring epoch " + view.status().getRingEpoch() + ", but servers have seen a later one",
                     "Reads and writes continue, but replicas are not repaired or moved, and servers cannot register.",
                     "Start the managers from their newest data directories. If those are gone, see"
-                            + " docs/restoring.md."));
+                            + " docs/operate/disaster-recovery.md."));
         }
         return found;
     }

@@ -73,11 +73,11 @@ final class TlsChecks {
                                         + process.getValue().getMode() + ")")
                                 .toList()),
                 "Whoever reaches these processes or their network can read and change all data.",
-                "Move all processes to tls.mode require; see docs/security.md.");
+                "Move all processes to tls.mode require; see docs/operate/security.md.");
     }
 
     private DoctorFinding expiry(String first, Instant expiry, Instant now) {
-        String help = "Renew the certificate or its CA, and replace the files; see docs/security.md.";
+        String help = "Renew the certificate or its CA, and replace the files; see docs/operate/security.md.";
         if (expiry.isBefore(now)) {
             return DoctorFinding.failure(
                     "certificates",

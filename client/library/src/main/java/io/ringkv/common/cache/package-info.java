@@ -1,4 +1,4 @@
-/** The cache that both clients and servers use. See docs/cache.md. */
+/** The cache that both clients and servers use. See docs/guide/cache.md. */
 @NullMarked
 package io.ringkv.common.cache;
 

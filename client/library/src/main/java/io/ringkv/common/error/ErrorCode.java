@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * All error codes of RingKV. A code's number never changes, and its hundreds determine its {@link ErrorFamily}. The
  * number 0, {@link #OK}, means success in results that carry a code.
  *
- * <p>Each code has a description and advice; {@code docs/errors.md} is generated from this enum.
+ * <p>Each code has a description and advice; {@code docs/reference/errors.md} is generated from this enum.
  */
 public enum ErrorCode {
     OK(0, "Success.", "No action is needed."),
@@ -348,7 +348,7 @@ public enum ErrorCode {
     UNAUTHENTICATED(
             1010,
             "The request has no valid credentials.",
-            "Sign in with a password, a token or a client certificate; see docs/users.md."),
+            "Sign in with a password, a token or a client certificate; see docs/operate/users.md."),
     PERMISSION_DENIED(1011, "The user lacks the right to do this.", "Ask an admin to grant the right."),
 
     INTERNAL(1100, "An internal error occurred.", "Report it and include the log of the process."),

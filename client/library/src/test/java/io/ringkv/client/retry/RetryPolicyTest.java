@@ -178,7 +178,7 @@ final class RetryPolicyTest {
                 .isEqualTo(new GiveUp(ErrorCode.ABANDONED));
     }
 
-    /** Rule 5 of "Exactly once" in docs/architecture.md, for everything that can come together. */
+    /** Rule 5 of "Exactly once" in docs/internals/architecture.md, for everything that can come together. */
     @Test
     void neverSaysNotAppliedOfAWriteInDoubtUnlessTheShardSaidSo() {
         Random random = new Random(17);

@@ -8,10 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Keeps {@code docs/errors.md} in sync with the code. {@code -Dringkv.regenerate=true} regenerates it. */
+/** Keeps {@code docs/reference/errors.md} in sync with the code. {@code -Dringkv.regenerate=true} regenerates it. */
 class ErrorDocumentTest {
 
-    private static final Path DOCUMENT = SourceTree.path("docs/errors.md");
+    private static final Path DOCUMENT = SourceTree.path("docs/reference/errors.md");
 
     @Test
     void listsEveryCodeAsItIs() throws IOException {
@@ -22,7 +22,7 @@ class ErrorDocumentTest {
         }
 
         assertThat(Files.readString(DOCUMENT))
-                .as("docs/errors.md; regenerate it with -Dringkv.regenerate=true")
+                .as("docs/reference/errors.md; regenerate it with -Dringkv.regenerate=true")
                 .isEqualTo(expected);
     }
 

@@ -1,4 +1,4 @@
-/** The HTTP routes of the web console and of the metrics. See docs/monitoring.md. */
+/** The HTTP routes of the web console and of the metrics. See docs/operate/monitor.md. */
 @NullMarked
 package io.ringkv.gateway.console;
 

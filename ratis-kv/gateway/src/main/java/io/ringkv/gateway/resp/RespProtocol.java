@@ -209,7 +209,7 @@ public final class RespProtocol implements Protocol {
     private static Command.Refusal unknown(Bytes typed) {
         return new Command.Refusal(
                 "ERR unknown command " + Failures.quoted(typed.toUtf8())
-                        + ", RingKV supports strings, counters, expiry and transactions; see docs/redis.md",
+                        + ", RingKV supports strings, counters, expiry and transactions; see docs/reference/redis.md",
                 true);
     }
 

@@ -91,7 +91,7 @@ public final class ProcessTls implements AutoCloseable {
         if (tls.isExposed && config.mode().acceptsPlaintext()) {
             LOG.warn(
                     "event=plaintext-accepted host={} advice=\"Whoever reaches this host can read and change all data;"
-                            + " see docs/security.md\"",
+                            + " see docs/operate/security.md\"",
                     listenHost);
         }
         return tls;

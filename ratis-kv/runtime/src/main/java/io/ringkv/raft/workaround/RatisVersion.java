@@ -12,7 +12,7 @@ import java.util.Properties;
 /**
  * Refuses a Ratis that the workarounds were not checked against. They rely on private fields, thread names and the
  * order of calls, so another version can link and run, and still lose writes. Before you change the versions here,
- * follow docs/ratis.md#upgrading-ratis.
+ * follow docs/internals/ratis.md#upgrading-ratis.
  */
 public final class RatisVersion {
     private static final String RATIS = "3.3.0";

@@ -36,7 +36,7 @@ public interface ShardEngine extends AutoCloseable {
      * Applies one entry of the log, all of it or, on failure, nothing.
      *
      * @param position the entry's log position; ignored (null is returned) when not above {@link #applied()}
-     * @param entry the entry, format in docs/formats.md; only valid during the call
+     * @param entry the entry, format in docs/internals/formats.md; only valid during the call
      */
     @Nullable
     EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException;

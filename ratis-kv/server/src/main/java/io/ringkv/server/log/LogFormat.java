@@ -3,7 +3,7 @@ package io.ringkv.server.log;
 import io.ringkv.common.FeatureLevel;
 import java.util.zip.CRC32C;
 
-/** Constants of log format 1. See docs/formats.md. */
+/** Constants of log format 1. See docs/internals/formats.md. */
 public final class LogFormat {
 
     /** Format of the entries this release writes, and the only one it reads. */

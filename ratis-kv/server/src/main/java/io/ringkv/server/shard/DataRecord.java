@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The record stored under a data key, read in place: revisions, version count, optional tagged fields, value. The
- * format is specified in docs/formats.md.
+ * format is specified in docs/internals/formats.md.
  *
  * <p>Fields with tags that this release does not know are kept when a record is changed in place, and dropped, like
  * every field, when it is replaced.

@@ -25,7 +25,7 @@ public final class SessionIds {
         return id >= CLIENT_BOUND;
     }
 
-    /** The id of the session that a client opens at this revision. The rule is specified in docs/formats.md. */
+    /** The id of the session that a client opens at this revision. The rule is specified in docs/internals/formats.md. */
     static long next(SessionTable sessions, int level, ClientId client, long revision) {
         if (level < CLIENT_BOUND_LEVEL) {
             return revision;

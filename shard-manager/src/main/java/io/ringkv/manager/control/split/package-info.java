@@ -1,4 +1,4 @@
-/** Decides when shards are split, and creates their children. See docs/splitting.md. */
+/** Decides when shards are split, and creates their children. See docs/internals/splitting.md. */
 @NullMarked
 package io.ringkv.manager.control.split;
 

@@ -60,7 +60,7 @@ final class MetricsIT {
     void everyMetricInTheManualExists(EmbeddedCluster cluster) throws IOException {
         cluster.client().get(KEY, LongTimeouts.READ).join();
         List<String> documented = Pattern.compile("(?<=`)ringkv_\\w*[a-z](?=`)")
-                .matcher(Files.readString(SourceTree.path("docs/monitoring.md")))
+                .matcher(Files.readString(SourceTree.path("docs/operate/monitor.md")))
                 .results()
                 .map(MatchResult::group)
                 .toList();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the console blocks of docs/tutorial.md with the Debian package, on free ports. Each command must succeed and
+ * Runs the console blocks of docs/guide/tutorial.md with the Debian package, on free ports. Each command must succeed and
  * print the lines that the page shows, in that order.
  */
 @Tag("system")
@@ -42,7 +42,7 @@ final class TutorialIT {
                 Files.createDirectories(installed.home.resolve(".config/ringkv/profiles"))
                         .resolve("default.conf"),
                 onPorts("endpoints = localhost:7400,localhost:7410,localhost:7420\ntimeout = 60s\n", base));
-        List<String> steps = BLOCK.matcher(onPorts(Files.readString(SourceTree.path("docs/tutorial.md")), base))
+        List<String> steps = BLOCK.matcher(onPorts(Files.readString(SourceTree.path("docs/guide/tutorial.md")), base))
                 .results()
                 .flatMap(block -> Stream.of(block.group(1).split("(?m)^\\$ ")).skip(1))
                 .toList();

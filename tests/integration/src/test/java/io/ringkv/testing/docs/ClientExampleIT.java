@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** What docs/client.md shows does what it says. */
+/** What docs/guide/client.md shows does what it says. */
 final class ClientExampleIT {
 
     @Test
@@ -82,7 +82,7 @@ final class ClientExampleIT {
 
     private static Set<String> metricsInGuide() throws IOException {
         Matcher matcher =
-                Pattern.compile("`(ringkv_client_\\w+)").matcher(Files.readString(SourceTree.path("docs/client.md")));
+                Pattern.compile("`(ringkv_client_\\w+)").matcher(Files.readString(SourceTree.path("docs/guide/client.md")));
         return matcher.results().map(result -> result.group(1)).collect(Collectors.toSet());
     }
 }

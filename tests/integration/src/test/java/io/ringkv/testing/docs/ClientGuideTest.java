@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 /** Checks that the Java examples in the docs match code that the tests compile and run. */
 final class ClientGuideTest {
     private static final Path ROOT = SourceTree.ROOT;
-    private static final Path GUIDE = ROOT.resolve("docs/client.md");
-    private static final Path TESTING = ROOT.resolve("docs/testing.md");
+    private static final Path GUIDE = ROOT.resolve("docs/guide/client.md");
+    private static final Path TESTING = ROOT.resolve("docs/guide/testing.md");
     private static final Path README = ROOT.resolve("README.md");
     private static final String EXAMPLE = "ClientExample.java";
 

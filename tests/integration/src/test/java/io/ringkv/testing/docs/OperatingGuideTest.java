@@ -24,25 +24,24 @@ final class OperatingGuideTest {
 
     private static final List<String> PAGES = List.of(
             "README.md",
-            "docs/backup.md",
-            "docs/cli.md",
-            "docs/deploying.md",
-            "docs/packages.md",
-            "docs/shell.md",
-            "docs/sizing.md",
-            "docs/import-export.md",
-            "docs/operating.md",
-            "docs/leases.md",
-            "docs/monitoring.md",
-            "docs/security.md",
-            "docs/transactions.md",
-            "docs/watch.md",
-            "docs/troubleshooting.md",
-            "docs/upgrading.md",
-            "docs/users.md",
-            "docs/recovery.md",
-            "docs/performance.md",
-            "docs/reliability.md");
+            "docs/operate/backup.md",
+            "docs/reference/cli.md",
+            "docs/operate/install.md",
+            "docs/reference/shell.md",
+            "docs/operate/configure.md",
+            "docs/guide/import-export.md",
+            "docs/operate/scale.md",
+            "docs/guide/leases.md",
+            "docs/operate/monitor.md",
+            "docs/operate/security.md",
+            "docs/guide/transactions.md",
+            "docs/guide/watch.md",
+            "docs/operate/troubleshooting.md",
+            "docs/operate/upgrade.md",
+            "docs/operate/users.md",
+            "docs/operate/disaster-recovery.md",
+            "docs/reference/performance.md",
+            "docs/reference/guarantees.md");
 
     /** The arguments of a command at the start of a line or after a pipe, up to a comment, pipe or redirection. */
     private static final Pattern EXAMPLE =

@@ -26,7 +26,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Runs the examples of docs/recipes.md. */
+/** Runs the examples of docs/guide/recipes.md. */
 @RingKvTest(servers = 1, managers = 1, shards = 2)
 final class RecipesIT {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -101,7 +101,7 @@ final class RecipesIT {
 
     @Test
     void thePageShowsTheExamplesAsTheyAre() throws IOException {
-        assertThat(CodeRegions.shownIn(SourceTree.path("docs/recipes.md")))
+        assertThat(CodeRegions.shownIn(SourceTree.path("docs/guide/recipes.md")))
                 .containsExactlyElementsOf(CodeRegions.of("RecipesIT.java").values());
     }
 

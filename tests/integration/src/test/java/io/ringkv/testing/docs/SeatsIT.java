@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-// What docs/testing.md shows stands between the region marks, which a test compares.
+// What docs/guide/testing.md shows stands between the region marks, which a test compares.
 // region seats
 @RingKvTest
 final class SeatsIT {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the restore drill of docs/backup.md, on other ports. */
+/** Runs the restore drill of docs/operate/backup.md, on other ports. */
 @Tag("system")
 final class RestoreDrillIT {
     private static final String PREAMBLE = """
@@ -29,7 +29,7 @@ final class RestoreDrillIT {
     @Test
     void theDrillRestoresTheSameData(@TempDir Path directory) throws IOException {
         Matcher drill = Pattern.compile("(?s)## Restore drill.*?```sh\n(.*?)```")
-                .matcher(Files.readString(SourceTree.path("docs/backup.md")));
+                .matcher(Files.readString(SourceTree.path("docs/operate/backup.md")));
         assertThat(drill.find()).isTrue();
         String script = PREAMBLE + drill.group(1).replace("9400", Integer.toString(ClusterPorts.freeBase("127.0.0.1")));
 

@@ -1,4 +1,4 @@
-/** TTLs and leases in a shard's state. Pure. See docs/leases.md. */
+/** TTLs and leases in a shard's state. Pure. See docs/guide/leases.md. */
 @NullMarked
 package io.ringkv.server.shard.expiry;
 

@@ -6,7 +6,7 @@ import io.ringkv.server.proto.ChangeRecord;
 import io.ringkv.server.shard.InternalKey;
 import org.jspecify.annotations.Nullable;
 
-/** The internal keys of change records and old versions. See docs/formats.md. */
+/** The internal keys of change records and old versions. See docs/internals/formats.md. */
 public final class HistoryKeys {
     private static final int VERSIONS = 1;
     private static final int PREFIX_BYTES = 2;

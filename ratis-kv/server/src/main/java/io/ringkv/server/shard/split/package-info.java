@@ -1,4 +1,4 @@
-/** The parent's side of a split, and the child's first state. Pure. See docs/splitting.md. */
+/** The parent's side of a split, and the child's first state. Pure. See docs/internals/splitting.md. */
 @NullMarked
 package io.ringkv.server.shard.split;
 
