@@ -3,6 +3,7 @@ package io.ringkv.cli;
 import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.cli.output.TerminalText;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -12,8 +13,6 @@ import java.io.StringWriter;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -30,7 +29,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 final class ErrorReports implements IExecutionExceptionHandler, IParameterExceptionHandler {
     @Override
     public int handleExecutionException(Exception thrown, CommandLine command, ParseResult arguments) {
-        Throwable cause = unwrap(thrown);
+        Throwable cause = Futures.cause(thrown);
         PrintWriter err = command.getErr();
         if (cause instanceof OutputFailure output && output.closedPipe()) {
             return ExitCode.OK.value(); // the reader, such as `head`, needs no more output
@@ -124,15 +123,6 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         Map<String, @Nullable Object> document = Console.document();
         document.put("error", error);
         err.println(TerminalText.escape(JsonTree.compact(document)));
-    }
-
-    private static Throwable unwrap(Throwable thrown) {
-        Throwable cause = thrown;
-        while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-                && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
-        return cause;
     }
 
     private static boolean jsonWanted(ParseResult arguments) {

@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,7 +53,7 @@ final class CacheWatcher {
             isFailing = true;
             LOG.warn(
                     "event=cache-watch-failed reason=\"{}\"",
-                    Calls.cause(failure).getMessage());
+                    Futures.cause(failure).getMessage());
         }
         var unused = calls.pause(RESTART_MILLIS).thenRun(this::start);
     }

@@ -7,6 +7,7 @@ import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.wiring.CallbackThreads;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -19,7 +20,6 @@ import io.ringkv.rpc.TxnOp;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -183,11 +183,11 @@ final class Calls implements ShardCalls {
 
     /** Removes the wrapper that dependent stages add. */
     static Throwable cause(Throwable failure) {
-        return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        return Futures.cause(failure);
     }
 
     static ErrorCode codeOf(Throwable failure) {
-        return cause(failure) instanceof RingKvException known ? known.code() : ErrorCode.INTERNAL;
+        return Futures.cause(failure) instanceof RingKvException known ? known.code() : ErrorCode.INTERNAL;
     }
 
     /** Whether a request that is safe to repeat may succeed later. */

@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.cache.CacheKey;
 import io.ringkv.common.cache.SetAssociativeCache;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.time.NanoClock;
 import java.util.List;
 import java.util.Optional;
@@ -218,7 +219,7 @@ final class ClientCache {
                 outcome.complete(result);
             } else {
                 failed.run();
-                outcome.completeExceptionally(Calls.cause(failure));
+                outcome.completeExceptionally(Futures.cause(failure));
             }
         });
         return outcome;

@@ -6,6 +6,7 @@ import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.client.wiring.ClientCore;
+import io.ringkv.client.wiring.MemberAccess;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -19,6 +20,7 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetStatusRequest;
+import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnWrite;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Implements {@link RingKvClient}: encodes requests on the caller's thread and passes them to the {@link ClientCore}.
  */
-final class ClusterClient implements RingKvClient, ShardCalls.Source {
+final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAccess {
 
     private static final io.ringkv.rpc.Consistency LINEARIZABLE = io.ringkv.rpc.Consistency.CONSISTENCY_LINEARIZABLE;
 
@@ -72,10 +74,6 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
         ClusterClient client = new ClusterClient(core, cache);
         caching.watchedPrefix().ifPresent(prefix -> new CacheWatcher(client.calls, cache, prefix).start());
         return client;
-    }
-
-    ClientCore core() {
-        return core;
     }
 
     @Override
@@ -351,5 +349,15 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source {
     @Override
     public void close() {
         core.close();
+    }
+
+    @Override
+    public RingKvClient onBehalfOf(OnBehalfOf caller) {
+        return new ClusterClient(core.onBehalfOf(caller));
+    }
+
+    @Override
+    public void reconnect() {
+        core.reconnect();
     }
 }

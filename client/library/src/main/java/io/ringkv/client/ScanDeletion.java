@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import io.ringkv.common.concurrent.Futures;
 import java.util.concurrent.CompletableFuture;
 
 /** Deletes the keys of a scan, one page at a time. */
@@ -32,7 +33,7 @@ final class ScanDeletion {
                         }))
                 .whenComplete((done, failure) -> {
                     if (failure != null) {
-                        result.completeExceptionally(Calls.cause(failure));
+                        result.completeExceptionally(Futures.cause(failure));
                     }
                 });
     }

@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.client.wiring.CallbackThreads;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -137,7 +138,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         range.stepped();
         boolean mayWait = started.isDone() || startDeadlineNanos - calls.nanos() > 0;
         if (error != null && !(mayWait && WatchedRange.isCurable(error))) {
-            end(Calls.cause(error));
+            end(Futures.cause(error));
         } else {
             advance();
         }

@@ -2,12 +2,9 @@ package io.ringkv.gateway;
 
 import io.netty.channel.Channel;
 import io.ringkv.auth.Caller;
+import io.ringkv.auth.MemberClient;
 import io.ringkv.auth.SignIn;
-import io.ringkv.client.ClientOptions;
-import io.ringkv.client.MemberClients;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.common.BuildVersion;
-import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -38,7 +35,6 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,8 +60,7 @@ public final class Gateway implements AutoCloseable {
     private final ChannelCache memberChannels;
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
-    private volatile @Nullable RingKvClient client;
-    private boolean closed;
+    private final MemberClient client;
 
     /**
      * The process that a gateway belongs to.
@@ -99,12 +94,8 @@ public final class Gateway implements AutoCloseable {
         this.signIn = signIn;
         this.memberChannels =
                 new ChannelCache(owner.loops.withAuthorization(signIn::memberAuthorization), CHANNELS_MAX);
-        signIn.onNewMemberAuthorization(() -> {
-            RingKvClient existing = client;
-            if (existing != null) {
-                MemberClients.reconnect(existing);
-            }
-        });
+        // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
+        this.client = new MemberClient("gateway", owner.address, loop, owner.heapBytes, signIn);
         HttpApi.addTo(routes);
         owner.health.addTo(routes);
     }
@@ -120,8 +111,7 @@ public final class Gateway implements AutoCloseable {
      * @throws RingKvException SHUTTING_DOWN
      */
     public RingKvClient client() {
-        RingKvClient existing = client;
-        return existing == null ? connect() : existing;
+        return client.get();
     }
 
     private Login newLogin() {
@@ -131,25 +121,6 @@ public final class Gateway implements AutoCloseable {
     /** Channels on which this process is a member. A call for a user needs {@link Caller#forwarding}. */
     public ChannelCache memberChannels() {
         return memberChannels;
-    }
-
-    private synchronized RingKvClient connect() {
-        if (closed) {
-            throw new RingKvException(ErrorCode.SHUTTING_DOWN, "This process is stopping");
-        }
-        RingKvClient existing = client;
-        if (existing == null) {
-            // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
-            existing = RingKvClient.connect(ClientOptions.builder()
-                    .endpoints(List.of(owner.address))
-                    .eventLoops(loop.withAuthorization(signIn::memberAuthorization))
-                    .openRequestsMax(Integer.MAX_VALUE / 2)
-                    .openBytesMax(owner.heapBytes)
-                    .software("ringkv-gateway " + BuildVersion.withCommit())
-                    .build());
-            client = existing;
-        }
-        return existing;
     }
 
     /**
@@ -249,14 +220,7 @@ public final class Gateway implements AutoCloseable {
     @Override
     public void close() {
         acceptor.close();
-        RingKvClient existing;
-        synchronized (this) {
-            closed = true;
-            existing = client;
-        }
-        if (existing != null) {
-            existing.close();
-        }
+        client.close();
         memberChannels.close();
         loop.close();
     }

@@ -8,8 +8,8 @@ import io.ringkv.auth.rules.Claim;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.auth.rules.Rights;
-import io.ringkv.client.MemberClients;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.wiring.MemberAccess;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.tls.PeerIdentity;
@@ -97,7 +97,7 @@ public final class Caller {
      * @throws RingKvException as {@link #require}
      */
     public RingKvClient view(RingKvClient member) {
-        return MemberClients.onBehalfOf(member, vouched());
+        return MemberAccess.of(member).onBehalfOf(vouched());
     }
 
     /** The same as {@link #view} for a member's channel. */

@@ -1,6 +1,7 @@
 package io.ringkv.manager.control;
 
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -22,7 +23,6 @@ import io.ringkv.manager.state.ServerAddresses;
 import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.CreateCluster;
 import io.ringkv.manager.state.command.RegisterStandby;
-import io.ringkv.process.Threads;
 import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.Answer;

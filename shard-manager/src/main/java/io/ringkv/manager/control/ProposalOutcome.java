@@ -1,9 +1,9 @@
 package io.ringkv.manager.control;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.manager.state.Applied;
-import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /** Translates the outcome of a proposal into a result or an error for the requester. Pure. */
@@ -55,7 +55,7 @@ public final class ProposalOutcome {
     }
 
     private static boolean mayTakeEffect(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.cause(failure);
         return cause instanceof ProposalFailedException failed && !failed.notAppended();
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.manager.main;
 
 import io.ringkv.auth.AccessControl;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
@@ -16,7 +17,6 @@ import io.ringkv.manager.raft.ManagerRaft;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.process.DataDirectory;
-import io.ringkv.process.Threads;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.HostPort;

@@ -2,6 +2,7 @@ package io.ringkv.manager.main;
 
 import io.grpc.netty.NettyServerBuilder;
 import io.ringkv.auth.AccessControl;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -48,7 +49,6 @@ import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.RunFile;
-import io.ringkv.process.Threads;
 import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.address.ManagerDiscovery;

@@ -2,6 +2,7 @@ package io.ringkv.manager.main;
 
 import io.ringkv.common.BuildVersion;
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
@@ -10,7 +11,6 @@ import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.identity.ManagerIdentity;
 import io.ringkv.process.DataDirectory;
 import io.ringkv.process.LossReports;
-import io.ringkv.process.Threads;
 import io.ringkv.rpc.ProcessIdentity;
 import java.io.IOException;
 import java.nio.file.FileStore;

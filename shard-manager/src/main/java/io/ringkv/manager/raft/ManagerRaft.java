@@ -1,5 +1,6 @@
 package io.ringkv.manager.raft;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -39,7 +40,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -333,9 +333,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
             return CompletableFuture.failedFuture(notOpen());
         }
         return division.propose(entry).thenApply(Applied.class::cast).exceptionally(failure -> {
-            Throwable cause = failure instanceof CompletionException wrapped && wrapped.getCause() != null
-                    ? wrapped.getCause()
-                    : failure;
+            Throwable cause = Futures.cause(failure);
             boolean notAppended = cause instanceof ProposalException refused && refused.notAppended();
             throw new ProposalFailedException(notAppended, String.valueOf(cause.getMessage()));
         });

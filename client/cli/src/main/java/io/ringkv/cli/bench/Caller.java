@@ -1,5 +1,6 @@
 package io.ringkv.cli.bench;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.RingKvException;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -98,7 +99,7 @@ final class Caller {
 
     /** Records the reply and returns its retry-after time in milliseconds, or 0. */
     private long answered(@Nullable Throwable error) {
-        Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+        Throwable cause = error == null ? null : Futures.cause(error);
         if (cause == null) {
             tally.succeeded(System.nanoTime() - startedNanos);
         } else if (cause instanceof RingKvException failure) {

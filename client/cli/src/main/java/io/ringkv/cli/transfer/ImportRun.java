@@ -4,12 +4,12 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -175,8 +175,7 @@ final class ImportRun {
         if (thrown == null) {
             acknowledged.acknowledge(number, record);
         } else {
-            Throwable cause =
-                    thrown instanceof CompletionException && thrown.getCause() != null ? thrown.getCause() : thrown;
+            Throwable cause = Futures.cause(thrown);
             fail(cause instanceof RingKvException known ? InputMessages.ofLine(lineNumber, known) : cause);
         }
         notifyAll();

@@ -9,6 +9,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.Backoff;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -36,7 +37,6 @@ public final class ServerLinks implements Transport {
 
     private static final long PAUSE_FIRST_MILLIS = 100;
     private static final long PAUSE_LONGEST_MILLIS = 1_000;
-    private static final int DOUBLINGS_MAX = 4;
 
     /** A server is unreachable once this many connections in a row have ended or failed. */
     private static final int UNREACHABLE_FAILURES = 3;
@@ -282,7 +282,7 @@ public final class ServerLinks implements Transport {
         }
 
         private void failed(RingKvException reason) {
-            long pauseMillis = Math.min(PAUSE_LONGEST_MILLIS, PAUSE_FIRST_MILLIS << Math.min(failures, DOUBLINGS_MAX));
+            long pauseMillis = Backoff.delay(PAUSE_FIRST_MILLIS, PAUSE_LONGEST_MILLIS, failures);
             failures++;
             boolean isTransient = reason.family() == ErrorFamily.UNAVAILABLE || reason.family() == ErrorFamily.STALE;
             rejection = isTransient ? null : reason;

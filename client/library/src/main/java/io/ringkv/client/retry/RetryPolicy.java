@@ -9,6 +9,7 @@ import io.ringkv.client.retry.RetryDecision.Resolve;
 import io.ringkv.client.retry.RetryDecision.Where;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.time.Backoff;
 
 /** Makes all retry decisions, as a pure function of the request's state and the attempt's outcome. */
 public final class RetryPolicy {
@@ -24,8 +25,6 @@ public final class RetryPolicy {
 
     /** The longest pause of a request that waits for a split. */
     private static final long SPLIT_PAUSE_MILLIS = 100;
-
-    private static final int DOUBLINGS_MAX = 10;
 
     private RetryPolicy() {}
 
@@ -162,8 +161,7 @@ public final class RetryPolicy {
     }
 
     private static long backoffMillis(OperationFacts facts) {
-        int doublings = Math.min(Math.max(0, facts.attempts() - 1), DOUBLINGS_MAX);
-        return Math.min(BACKOFF_LONGEST_MILLIS, BACKOFF_FIRST_MILLIS << doublings);
+        return Backoff.delay(BACKOFF_FIRST_MILLIS, BACKOFF_LONGEST_MILLIS, facts.attempts() - 1);
     }
 
     /** Gives up a retry that would miss the deadline, and delays one that exceeds the budget. */

@@ -6,6 +6,7 @@ import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.Backoff;
 import io.ringkv.rpc.support.FailureStatus;
 import io.ringkv.rpc.support.HostPort;
 import java.util.ArrayList;
@@ -30,7 +31,6 @@ final class EndpointRotation {
 
     private static final long PAUSE_FIRST_MILLIS = 100;
     private static final long PAUSE_LONGEST_MILLIS = 2_000;
-    private static final int DOUBLINGS_MAX = 5;
     private static final int PROBLEMS_MAX = 16;
 
     private final List<HostPort> endpoints;
@@ -93,7 +93,7 @@ final class EndpointRotation {
             return 0;
         }
         int round = rounds();
-        long pauseMillis = Math.min(PAUSE_LONGEST_MILLIS, PAUSE_FIRST_MILLIS << Math.min(round - 1, DOUBLINGS_MAX));
+        long pauseMillis = Backoff.delay(PAUSE_FIRST_MILLIS, PAUSE_LONGEST_MILLIS, round - 1);
         return pauseMillis / 2 + random.nextLong(pauseMillis / 2 + 1);
     }
 

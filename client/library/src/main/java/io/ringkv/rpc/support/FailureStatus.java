@@ -8,6 +8,7 @@ import io.grpc.protobuf.ProtoUtils;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslClosedEngineException;
 import io.netty.handler.ssl.SslHandshakeTimeoutException;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.Failure;
@@ -15,8 +16,6 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +66,8 @@ public final class FailureStatus {
     }
 
     /** Converts the failure of a call, using the sender's code and message if current and the gRPC status otherwise. */
-    public static RingKvException toException(Throwable failure) {
+    public static RingKvException toException(Throwable thrown) {
+        Throwable failure = Futures.cause(thrown);
         if (failure instanceof RingKvException exception) {
             return exception;
         }
@@ -77,10 +77,7 @@ public final class FailureStatus {
         if (failure instanceof StatusException status) {
             return fromStatus(status.getStatus(), status.getTrailers());
         }
-        Throwable cause = failure.getCause();
-        if (cause != null && (failure instanceof CompletionException || failure instanceof ExecutionException)) {
-            return toException(cause);
-        }
+
         return new RingKvException(ErrorCode.INTERNAL, "The call failed with an unexpected error", failure);
     }
 
@@ -89,10 +86,7 @@ public final class FailureStatus {
      * may have arrived, otherwise the same as {@link #toException}.
      */
     public static RingKvException ofChange(Throwable failure) {
-        Throwable cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = Futures.cause(failure);
         if (!(cause instanceof StatusRuntimeException call) || !isInterrupted(call)) {
             return toException(failure);
         }

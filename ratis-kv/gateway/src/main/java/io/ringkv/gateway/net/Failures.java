@@ -1,8 +1,8 @@
 package io.ringkv.gateway.net;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -14,10 +14,7 @@ public final class Failures {
 
     /** Unwraps the failure of a future. One without a code is a bug, which is logged and reported as INTERNAL. */
     public static RingKvException of(Throwable failure) {
-        Throwable cause = failure;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = Futures.cause(failure);
         if (cause instanceof RingKvException known) {
             return known;
         }

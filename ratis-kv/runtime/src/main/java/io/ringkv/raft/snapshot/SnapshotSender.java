@@ -1,5 +1,6 @@
 package io.ringkv.raft.snapshot;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.raft.RaftIds;
 import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
@@ -141,8 +142,7 @@ public final class SnapshotSender {
             throws IOException, InterruptedException, ExecutionException {
         FutureTask<Void> transfer = new FutureTask<>(
                 new SnapshotTransfer(appender, snapshot, target, rate, machine().outgoingSnapshots()));
-        Thread thread = new Thread(transfer, "snapshot-sender");
-        thread.setDaemon(true);
+        Thread thread = Threads.daemon("snapshot-sender", transfer);
         thread.start();
         try {
             transfer.get();

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.raft.RaftDivision;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -37,7 +38,8 @@ public final class LogCacheLimit implements AutoCloseable {
 
     private final Collection<RaftDivision> divisions;
     private final long limitBytes;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(LogCacheLimit::newThread);
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(task -> Threads.daemon("log-cache-limit", task));
     private volatile long usedBytes;
 
     /** Confined to the checking thread. */
@@ -58,12 +60,6 @@ public final class LogCacheLimit implements AutoCloseable {
         var unused =
                 limit.timer.scheduleWithFixedDelay(limit::check, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         return limit;
-    }
-
-    private static Thread newThread(Runnable task) {
-        Thread thread = new Thread(task, "log-cache-limit");
-        thread.setDaemon(true);
-        return thread;
     }
 
     /** The estimated heap that the caches used at the last check. */

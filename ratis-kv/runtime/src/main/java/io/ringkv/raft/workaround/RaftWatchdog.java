@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
 import io.ringkv.raft.RaftDivision;
@@ -88,8 +89,9 @@ public final class RaftWatchdog implements AutoCloseable {
     private final Replicator replicator;
     private final long silenceTimeoutMillis;
     private final long diskTimeoutMillis;
-    private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(RaftWatchdog::newThread);
-    private final ExecutorService workers = Executors.newCachedThreadPool(RaftWatchdog::newThread);
+    private final ScheduledExecutorService timer =
+            Executors.newSingleThreadScheduledExecutor(task -> Threads.daemon("raft-watch", task));
+    private final ExecutorService workers = Executors.newCachedThreadPool(task -> Threads.daemon("raft-watch", task));
 
     /** Only ever looked up, by the watching thread; divisions that are closed drop out. */
     private final Map<RaftDivision, DivisionHistory> histories = new WeakHashMap<>();
@@ -155,12 +157,6 @@ public final class RaftWatchdog implements AutoCloseable {
         this.silenceTimeoutMillis = Math.max(SILENCE_TIMEOUT_MILLIS, 2 * electionTimeoutMillis);
         this.diskTimeoutMillis = diskTimeoutMillis;
         var unused = timer.scheduleWithFixedDelay(this::checkSafely, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
-    }
-
-    private static Thread newThread(Runnable task) {
-        Thread thread = new Thread(task, "raft-watch");
-        thread.setDaemon(true);
-        return thread;
     }
 
     private void checkSafely() {

@@ -1,6 +1,6 @@
 package io.ringkv.server.agent;
 
-import io.ringkv.process.Threads;
+import io.ringkv.common.concurrent.Threads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
@@ -24,11 +24,7 @@ final class AgentThread implements Executor, AutoCloseable {
     private @Nullable ScheduledFuture<?> planned;
 
     AgentThread(String name) {
-        this.thread = Executors.newSingleThreadScheduledExecutor(task -> {
-            Thread own = new Thread(task, name);
-            own.setDaemon(true);
-            return own;
-        });
+        this.thread = Executors.newSingleThreadScheduledExecutor(task -> Threads.daemon(name, task));
     }
 
     /** Runs an action; nothing happens once the thread is closed. */

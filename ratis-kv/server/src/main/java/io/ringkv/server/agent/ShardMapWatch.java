@@ -6,6 +6,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardMapDiff;
+import io.ringkv.common.time.Backoff;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;

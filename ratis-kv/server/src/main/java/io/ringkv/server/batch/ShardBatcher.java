@@ -1,5 +1,6 @@
 package io.ringkv.server.batch;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.server.engine.EngineClosedException;
@@ -10,7 +11,6 @@ import io.ringkv.server.shard.ShardMeta;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -239,7 +239,7 @@ public final class ShardBatcher {
     }
 
     private SubmitException asSubmitException(@Nullable Throwable error, @Nullable EntryOutcome outcome) {
-        Throwable cause = error instanceof CompletionException && error.getCause() != null ? error.getCause() : error;
+        Throwable cause = error == null ? null : Futures.cause(error);
         if (cause instanceof SubmitException refusal) {
             return refusal;
         }

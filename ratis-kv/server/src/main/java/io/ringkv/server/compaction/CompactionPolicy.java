@@ -1,5 +1,7 @@
 package io.ringkv.server.compaction;
 
+import io.ringkv.common.time.Backoff;
+
 /**
  * Decides when one replica is compacted without being asked. Pure; it is consulted at regular intervals.
  *
@@ -38,7 +40,7 @@ final class CompactionPolicy {
     /** The excess that the last compaction could not free. It must not cause another one. */
     private long remainingBytes;
 
-    private int backoffChecks;
+    private final Backoff backoff = new Backoff(1, BACKOFF_CHECKS_MAX);
     private int checksToSkip;
 
     /** Whether to compact now. */
@@ -65,13 +67,12 @@ final class CompactionPolicy {
         long written = Math.abs(after.appliedBytes() - before.appliedBytes());
         // A write takes space in the log and in the store.
         remainingBytes = excess(after.diskBytes() - 2 * written, Math.max(before.dataBytes(), after.dataBytes()));
-        backoffChecks = 0;
+        backoff.succeeded();
         checksToSkip = 0;
     }
 
     /** Records a compaction that failed, and doubles the wait for the next one. */
     void failed() {
-        backoffChecks = Math.min(BACKOFF_CHECKS_MAX, Math.max(1, 2 * backoffChecks));
-        checksToSkip = backoffChecks;
+        checksToSkip = (int) backoff.failed();
     }
 }

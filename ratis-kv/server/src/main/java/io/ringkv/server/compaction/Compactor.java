@@ -1,10 +1,10 @@
 package io.ringkv.server.compaction;
 
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.process.Threads;
 import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.HostedReplica;

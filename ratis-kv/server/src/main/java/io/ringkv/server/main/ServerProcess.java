@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.auth.AccessControl;
+import io.ringkv.auth.MemberClient;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
@@ -27,7 +29,6 @@ import io.ringkv.process.DirectoryWatch;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.process.RunFile;
-import io.ringkv.process.Threads;
 import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
@@ -91,6 +92,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -208,7 +210,7 @@ public final class ServerProcess implements AutoCloseable {
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
         this.gateway = openGateway(loops);
-        startUpkeep();
+        startUpkeep(loops);
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
         serveClients(clientListener, loops, clusterService, channels, timer);
@@ -271,7 +273,7 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private RatisReplicaHost startReplicas(ServerIdentity identity, int raftPort) {
-        ThreadPoolExecutor background = Pools.background("snapshot");
+        ThreadPoolExecutor background = Threads.pool(1, "snapshot");
         closing.add(() -> Threads.end(background));
         ShardEngines engines = parts.engines(new ReplicaEngines.Services(
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
@@ -307,13 +309,21 @@ public final class ServerProcess implements AutoCloseable {
                 parts.diskSteps()));
     }
 
-    private void startUpkeep() {
+    /** Upkeep has its own client and thread, so that the gateway's users cannot delay it. */
+    private void startUpkeep(EventLoops loops) {
+        EventLoops loop = tls.outgoing(closing.add(EventLoops.start(1, "upkeep-client", loops.connections())));
+        MemberClient client = closing.add(new MemberClient(
+                "upkeep",
+                HostPort.parse(addresses.client()),
+                loop,
+                config.memory().heapBytes(),
+                access));
         closing.add(new ShardUpkeep(
                 host,
                 new ShardLogEntries(id(), wallClock),
                 disk,
                 this::shardMap,
-                () -> parts.calls(ShardCalls.of(gateway.client()))));
+                () -> parts.calls(ShardCalls.of(client.get()))));
     }
 
     private MaintenanceService startCompaction() {
@@ -345,7 +355,8 @@ public final class ServerProcess implements AutoCloseable {
 
     private KvService newKv(
             EventLoops loops, ReadBarrier barrier, Freshness freshness, ScheduledThreadPoolExecutor timer) {
-        ExecutorService reads = Pools.reads("server-reads");
+        // The frontend bounds the tasks.
+        ExecutorService reads = Executors.newCachedThreadPool(Threads.named("server-reads"));
         closing.add(() -> Threads.end(reads));
         DelayTimer delays = (delayNanos, task) -> {
             var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);

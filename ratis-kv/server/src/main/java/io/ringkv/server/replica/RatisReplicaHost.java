@@ -1,6 +1,7 @@
 package io.ringkv.server.replica;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
@@ -44,14 +45,11 @@ import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -131,7 +129,7 @@ public final class RatisReplicaHost implements ReplicaHost {
             replicas.add(replica);
             opener.open(replica);
         }
-        ticker = new ScheduledThreadPoolExecutor(1, threads("replica-ticker-"));
+        ticker = new ScheduledThreadPoolExecutor(1, Threads.named("replica-ticker"));
     }
 
     private Map<Instruction.ActionCase, InstructionAction> actions(
@@ -216,20 +214,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private static ThreadPoolExecutor newControl() {
         int threads =
                 Math.max(2, Math.min(MAX_CONTROL_THREADS, Runtime.getRuntime().availableProcessors()));
-        ThreadPoolExecutor pool = new ThreadPoolExecutor(
-                threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads("replica-control-"));
-        // Start all threads up front: if one could not be created later, tasks that others wait for would be lost.
-        pool.prestartAllCoreThreads();
-        return pool;
-    }
-
-    private static ThreadFactory threads(String prefix) {
-        AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, prefix + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        };
+        return Threads.pool(threads, "replica-control");
     }
 
     private void execute(Runnable task) {

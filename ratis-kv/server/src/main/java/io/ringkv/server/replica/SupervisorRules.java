@@ -1,5 +1,6 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.time.Backoff;
 import java.util.Set;
 
 /**
@@ -36,7 +37,7 @@ final class SupervisorRules {
     /** Ticks before a replica that could not be opened is tried again; doubled with each failure. */
     private static final int FIRST_WAIT_TICKS = 5;
 
-    private static final int MAX_DOUBLINGS = 6;
+    private static final int LONGEST_WAIT_TICKS = 320;
 
     private SupervisorRules() {}
 
@@ -69,7 +70,7 @@ final class SupervisorRules {
      * @param tries how often in a row it could not, 1 or more
      */
     static int ticksUntilNextTry(int tries) {
-        return FIRST_WAIT_TICKS << Math.min(tries - 1, MAX_DOUBLINGS);
+        return (int) Backoff.delay(FIRST_WAIT_TICKS, LONGEST_WAIT_TICKS, tries - 1);
     }
 
     /**

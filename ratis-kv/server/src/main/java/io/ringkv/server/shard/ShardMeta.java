@@ -3,6 +3,7 @@ package io.ringkv.server.shard;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
+import java.util.function.Consumer;
 
 /**
  * A shard's metadata, replicated in its own log and kept in its snapshots.
@@ -39,36 +40,15 @@ public record ShardMeta(
 
     /** The same with another range. */
     public ShardMeta withRange(TokenRange newRange, long newRangeEpoch) {
-        return new ShardMeta(
-                shard,
-                lineage,
-                incarnation,
-                newRange,
-                newRangeEpoch,
-                replicaEpoch,
-                currentOperation,
-                revision,
-                shardTimeMillis,
-                level,
-                frozen,
-                lowestRetainedRevision);
+        return with(copy -> {
+            copy.range = newRange;
+            copy.rangeEpoch = newRangeEpoch;
+        });
     }
 
     /** The same with another revision. */
     ShardMeta withRevision(long newRevision) {
-        return new ShardMeta(
-                shard,
-                lineage,
-                incarnation,
-                range,
-                rangeEpoch,
-                replicaEpoch,
-                currentOperation,
-                newRevision,
-                shardTimeMillis,
-                level,
-                frozen,
-                lowestRetainedRevision);
+        return with(copy -> copy.revision = newRevision);
     }
 
     /** The same at the later of its own and this shard time. */
@@ -76,86 +56,65 @@ public record ShardMeta(
         if (millis <= shardTimeMillis) {
             return this;
         }
-        return new ShardMeta(
-                shard,
-                lineage,
-                incarnation,
-                range,
-                rangeEpoch,
-                replicaEpoch,
-                currentOperation,
-                revision,
-                millis,
-                level,
-                frozen,
-                lowestRetainedRevision);
+        return with(copy -> copy.shardTimeMillis = millis);
     }
 
     /** The same, fenced by a higher replica epoch. */
     ShardMeta withFence(long epoch, long operation) {
-        return new ShardMeta(
-                shard,
-                lineage,
-                incarnation,
-                range,
-                rangeEpoch,
-                epoch,
-                operation,
-                revision,
-                shardTimeMillis,
-                level,
-                frozen,
-                lowestRetainedRevision);
+        return with(copy -> {
+            copy.replicaEpoch = epoch;
+            copy.currentOperation = operation;
+        });
     }
 
     /** The same, open to users. */
     ShardMeta opened() {
-        return new ShardMeta(
-                shard,
-                lineage,
-                incarnation,
-                range,
-                rangeEpoch,
-                replicaEpoch,
-                currentOperation,
-                revision,
-                shardTimeMillis,
-                level,
-                false,
-                lowestRetainedRevision);
+        return with(copy -> copy.frozen = false);
     }
 
     /** The same at another level. */
     ShardMeta withLevel(int newLevel) {
-        return new ShardMeta(
-                shard,
-                lineage,
-                incarnation,
-                range,
-                rangeEpoch,
-                replicaEpoch,
-                currentOperation,
-                revision,
-                shardTimeMillis,
-                newLevel,
-                frozen,
-                lowestRetainedRevision);
+        return with(copy -> copy.level = newLevel);
     }
 
     /** Returns a copy for a later incarnation, whose revisions are above all of this one's. */
     ShardMeta withIncarnation(int newIncarnation, long newReplicaEpoch, long revisionFloor) {
+        return with(copy -> {
+            copy.incarnation = newIncarnation;
+            copy.replicaEpoch = newReplicaEpoch;
+            copy.currentOperation = 0;
+            copy.revision = Math.max(revision, revisionFloor);
+        });
+    }
+
+    private ShardMeta with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new ShardMeta(
                 shard,
                 lineage,
-                newIncarnation,
-                range,
-                rangeEpoch,
-                newReplicaEpoch,
-                0,
-                Math.max(revision, revisionFloor),
-                shardTimeMillis,
-                level,
-                frozen,
+                copy.incarnation,
+                copy.range,
+                copy.rangeEpoch,
+                copy.replicaEpoch,
+                copy.currentOperation,
+                copy.revision,
+                copy.shardTimeMillis,
+                copy.level,
+                copy.frozen,
                 lowestRetainedRevision);
+    }
+
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        int incarnation = incarnation();
+        TokenRange range = range();
+        long rangeEpoch = rangeEpoch();
+        long replicaEpoch = replicaEpoch();
+        long currentOperation = currentOperation();
+        long revision = revision();
+        long shardTimeMillis = shardTimeMillis();
+        int level = level();
+        boolean frozen = frozen();
     }
 }

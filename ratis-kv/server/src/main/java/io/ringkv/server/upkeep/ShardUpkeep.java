@@ -1,9 +1,9 @@
 package io.ringkv.server.upkeep;
 
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
-import io.ringkv.process.Threads;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;

@@ -1,6 +1,6 @@
 package io.ringkv.server.batch;
 
-import io.ringkv.process.Threads;
+import io.ringkv.common.concurrent.Threads;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledThreadPoolExecutor;

@@ -5,12 +5,12 @@ import io.ringkv.client.IncrementResult;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Sabotaged clients that mishandle an attempt that got no reply. */
 final class WrongRetries {
@@ -50,8 +50,7 @@ final class WrongRetries {
     }
 
     private static boolean isUnknown(Throwable failure) {
-        Throwable cause =
-                failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
+        Throwable cause = Futures.cause(failure);
         return cause instanceof RingKvException known && known.code().effect() == Effect.UNKNOWN;
     }
 }

@@ -1,4 +1,4 @@
-package io.ringkv.process;
+package io.ringkv.common.concurrent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

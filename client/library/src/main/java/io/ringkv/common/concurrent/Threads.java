@@ -1,9 +1,11 @@
-package io.ringkv.process;
+package io.ringkv.common.concurrent;
 
 import java.util.concurrent.ExecutorService;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
@@ -20,11 +22,14 @@ public final class Threads {
     /** Makes threads called {@code name-1}, {@code name-2}, … */
     public static ThreadFactory named(String name) {
         AtomicInteger number = new AtomicInteger();
-        return task -> {
-            Thread thread = new Thread(task, name + "-" + number.incrementAndGet());
-            thread.setDaemon(true);
-            return thread;
-        };
+        return task -> daemon(name + "-" + number.incrementAndGet(), task);
+    }
+
+    /** Creates a daemon thread without starting it. */
+    public static Thread daemon(String name, Runnable task) {
+        Thread thread = new Thread(task, name);
+        thread.setDaemon(true);
+        return thread;
     }
 
     /** Creates a single-threaded scheduler. */
@@ -32,6 +37,17 @@ public final class Threads {
         ScheduledThreadPoolExecutor timer = new ScheduledThreadPoolExecutor(1, named(name));
         timer.setRemoveOnCancelPolicy(true);
         return timer;
+    }
+
+    /**
+     * Creates a pool whose users bound its queue. All threads start at once: if one could not be created later, tasks
+     * that others wait for would be lost.
+     */
+    public static ThreadPoolExecutor pool(int threads, String name) {
+        ThreadPoolExecutor pool =
+                new ThreadPoolExecutor(threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), named(name));
+        pool.prestartAllCoreThreads();
+        return pool;
     }
 
     /** Runs a task periodically, first after one interval. A failed run does not cancel later runs. */
