@@ -5,13 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 class GoldenEntriesTest {
 
-    @Test
-    void goldenEntriesAreReadAndWrittenAgainByteForByte() throws Exception {
-        for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(1)) {
+    @ParameterizedTest
+    @MethodSource(GoldenEntries.LEVELS)
+    void goldenEntriesAreReadAndWrittenAgainByteForByte(int level) throws Exception {
+        for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(level)) {
             LogEntry entry = LogEntry.parse(golden.bytes());
             EntryEncoder encoder = new EntryEncoder();
             OperationCursor cursor = entry.operations();
@@ -22,10 +24,11 @@ class GoldenEntriesTest {
         }
     }
 
-    @Test
-    void goldenEntriesShowEveryTypeOfLevel1() throws Exception {
+    @ParameterizedTest
+    @MethodSource(GoldenEntries.LEVELS)
+    void goldenEntriesShowEveryTypeOfTheirLevel(int level) throws Exception {
         Set<LogOperationType> seen = EnumSet.noneOf(LogOperationType.class);
-        for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(1)) {
+        for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(level)) {
             OperationCursor cursor = LogEntry.parse(golden.bytes()).operations();
             while (cursor.next()) {
                 seen.add(cursor.type());
@@ -33,7 +36,7 @@ class GoldenEntriesTest {
         }
         assertThat(seen)
                 .containsExactlyElementsOf(Stream.of(LogOperationType.values())
-                        .filter(type -> type.firstLevel() == 1)
+                        .filter(type -> type.firstLevel() <= level)
                         .toList());
     }
 

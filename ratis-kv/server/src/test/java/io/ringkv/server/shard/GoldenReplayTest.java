@@ -6,21 +6,28 @@ import io.ringkv.server.log.GoldenEntries;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Entries that earlier builds wrote must come to what they came to then. */
 class GoldenReplayTest {
 
-    @Test
-    void goldenEntriesOfLevel1ComeToTheSameOutcomes() throws Exception {
+    @ParameterizedTest
+    @MethodSource(GoldenEntries.LEVELS)
+    void goldenEntriesHaveTheSameOutcomesAndDigests(int level) throws Exception {
         ShardFixture shard = new ShardFixture();
-        for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(1)) {
-            List<OperationOutcome> outcomes = shard.apply(golden.bytes());
-            assertThat(outcomes)
+        for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(level)) {
+            if (golden.isFirst()) {
+                shard = new ShardFixture();
+            }
+            assertThat(shard.apply(golden.bytes()))
                     .as(golden.name())
                     .extracting(GoldenReplayTest::text)
                     .isEqualTo(golden.outcomes());
+            if (golden.digest() != null) {
+                assertThat(shard.state().digest()).as(golden.name()).hasToString(golden.digest());
+            }
         }
-        assertThat(shard.state().digest()).hasToString(GoldenEntries.digestOfLevel(1));
     }
 
     /** Sabotage: a replica that takes on level 2 by itself, as with a new layout of its meta, must look diverged. */
@@ -30,9 +37,10 @@ class GoldenReplayTest {
         for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(1)) {
             List<OperationOutcome> unused = shard.apply(golden.bytes());
         }
+        String before = shard.state().digest().toString();
         shard.state().setMeta(Objects.requireNonNull(shard.state().meta()).withLevel(2));
 
-        assertThat(shard.state().digest().toString()).isNotEqualTo(GoldenEntries.digestOfLevel(1));
+        assertThat(shard.state().digest().toString()).isNotEqualTo(before);
     }
 
     private static String text(OperationOutcome outcome) {
