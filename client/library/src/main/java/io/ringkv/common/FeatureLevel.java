@@ -8,10 +8,13 @@ public final class FeatureLevel {
     /** The level of the first release, and of every empty log. */
     public static final int LOWEST = 1;
 
-    public static final int HIGHEST = 2;
+    public static final int HIGHEST = 3;
 
     /** The first level with transactions, history, TTLs and leases. */
     public static final int TRANSACTIONS = 2;
+
+    /** The level of release 0.3, the first with lock queues. */
+    public static final int LOCK_QUEUES = 3;
 
     private FeatureLevel() {}
 

@@ -184,11 +184,11 @@ class DataDirectoryTest {
     void refusesANewerFormat() throws IOException {
         open().close();
         Path file = root.resolve("identity");
-        String newer = Files.readString(file).replace("format: 1", "format: 3");
+        String newer = Files.readString(file).replace("format: 1", "format: 99");
         String body = newer.substring(0, newer.indexOf("checksum: "));
         Files.writeString(file, body + "checksum: " + IdentityText.checksum(body) + "\n");
 
-        assertRefused(ErrorCode.DATA_DIRECTORY_UNREADABLE, "format is 3 (known: up to 2)");
+        assertRefused(ErrorCode.DATA_DIRECTORY_UNREADABLE, "format is 99 (known: up to " + FeatureLevel.HIGHEST + ")");
     }
 
     @Test

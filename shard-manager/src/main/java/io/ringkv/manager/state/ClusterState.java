@@ -50,7 +50,7 @@ public record ClusterState(
         History history,
         AccessRules access) {
 
-    /** The highest level this version can apply. */
+    /** The highest feature level that this release can apply. */
     public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
 
     /** State of a log without entries. Its level is the lowest, so that replaying an old log does not raise it. */

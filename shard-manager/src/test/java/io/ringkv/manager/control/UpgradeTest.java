@@ -1,5 +1,6 @@
 package io.ringkv.manager.control;
 
+import static io.ringkv.common.FeatureLevel.HIGHEST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,36 +42,73 @@ class UpgradeTest extends LeadingManager {
     @Test
     void aNewClusterIsPlacedAtTheHighestLevelOnceAllManagersHaveReported() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
-        managersSupport(2, 1, 2);
-        joinWithLevel(2, 1, 2, 3);
+        managersSupport(HIGHEST, 1, 2);
+        joinWithLevel(HIGHEST, 1, 2, 3);
         pass(3);
         assertThat(log.state().isPlaced()).isFalse();
 
-        managersSupport(2, 3);
+        managersSupport(HIGHEST, 3);
         pass(1);
 
-        assertThat(log.state().level()).isEqualTo(2);
-        assertThat(log.state().shardMap().activeLevel()).isEqualTo(2);
+        assertThat(log.state().level()).isEqualTo(HIGHEST);
+        assertThat(log.state().shardMap().activeLevel()).isEqualTo(HIGHEST);
         assertThat(log.state().shards().values())
                 .extracting(ManagedShard::level)
-                .containsExactly(2, 2);
+                .containsExactly(HIGHEST, HIGHEST);
     }
 
     @Test
     void aNewClusterWithAnOlderManagerIsPlacedAtOnceAtLevel1() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
-        managersSupport(2, 1, 2);
+        managersSupport(HIGHEST, 1, 2);
         managersSupport(1, 3);
-        joinWithLevel(2, 1, 2, 3);
+        joinWithLevel(HIGHEST, 1, 2, 3);
 
         assertPlacedAtLevel1();
     }
 
     @Test
+    void aNewClusterWithAServerOfLevel2IsPlacedAtLevel2() {
+        placeAtLevel2();
+
+        assertThat(log.state().activeLevel()).isEqualTo(2);
+        assertThatThrownBy(this::upgrade).hasMessageContainingAll("SAFETY_REFUSED", "s3");
+    }
+
+    @Test
+    void anUnpublishedSplitKeepsTheLevelFromBecomingActive() {
+        placeAtLevel2();
+        joinWithLevel(HIGHEST, 3);
+        assertThat(upgrade().getChanged()).isTrue();
+        reaches(1, 1);
+        reaches(1, 2);
+
+        server(1)
+                .replicas
+                .computeIfPresent(
+                        1, (key, report) -> report.toBuilder().setRangeEpoch(2).build());
+        pass(2);
+        assertThat(log.state().activeLevel()).isEqualTo(2);
+
+        // This replica shows that the level was raised before the split.
+        reaches(2, 1);
+        pass(2);
+        assertThat(log.state().activeLevel()).isEqualTo(HIGHEST);
+    }
+
+    private void placeAtLevel2() {
+        lead(Clusters.bootstrapRecord(3, 2, 3));
+        managersSupport(HIGHEST, 1, 2, 3);
+        joinWithLevel(HIGHEST, 1, 2);
+        joinWithLevel(2, 3);
+        pass(3);
+    }
+
+    @Test
     void aSilentManagerDelaysThePlacementOnlyBriefly() {
         lead(Clusters.bootstrapRecord(3, 2, 3));
-        managersSupport(2, 1, 2);
-        joinWithLevel(2, 1, 2, 3);
+        managersSupport(HIGHEST, 1, 2);
+        joinWithLevel(HIGHEST, 1, 2, 3);
         pass(21);
 
         assertPlacedAtLevel1();
@@ -126,9 +164,9 @@ class UpgradeTest extends LeadingManager {
     void aNewLeaderNeedsTheReportsOfAllManagersAndStandbysAgain() {
         restartedWithNewRelease();
         propose(new RegisterStandby(new ManagerId(4), "", Clusters.managerAddresses(4)));
-        managersSupport(2, 4);
+        managersSupport(HIGHEST, 4);
         leadAgain(5);
-        managersSupport(2, 1, 2);
+        managersSupport(HIGHEST, 1, 2);
 
         assertRefused("m3, m4");
     }
@@ -192,7 +230,7 @@ class UpgradeTest extends LeadingManager {
         pass(2);
         assertThat(log.state().shardMap().activeLevel()).isEqualTo(1);
         assertThat(status().getNoticesList())
-                .contains("The upgrade to feature level 2 is waiting for the leaders of shards 2.");
+                .contains("The upgrade to feature level " + HIGHEST + " is waiting for the leaders of shards 2.");
 
         server(3).leads(2, 2);
         assertThat(shardsToRaise(3)).containsExactly(2);
@@ -200,7 +238,7 @@ class UpgradeTest extends LeadingManager {
         reaches(3, 2);
         pass(1);
 
-        assertThat(log.state().shardMap().activeLevel()).isEqualTo(2);
+        assertThat(log.state().shardMap().activeLevel()).isEqualTo(HIGHEST);
         assertThat(log.state().ringEpoch()).isEqualTo(ringEpoch + 1);
         assertThat(upgrade().getChanged()).isFalse();
         assertThat(commands(RaiseLevel.class)).hasSize(1);
@@ -258,8 +296,8 @@ class UpgradeTest extends LeadingManager {
         servers.values()
                 .forEach(server -> server.replicas.replaceAll(
                         (shard, report) -> report.toBuilder().setLevel(1).build()));
-        managersSupport(2, 1, 2, 3);
-        joinWithLevel(2, 1, 2, 3);
+        managersSupport(HIGHEST, 1, 2, 3);
+        joinWithLevel(HIGHEST, 1, 2, 3);
     }
 
     private void managersSupport(int level, int... numbers) {
@@ -286,12 +324,13 @@ class UpgradeTest extends LeadingManager {
         server(server)
                 .replicas
                 .computeIfPresent(
-                        shard, (key, report) -> report.toBuilder().setLevel(2).build());
+                        shard,
+                        (key, report) -> report.toBuilder().setLevel(HIGHEST).build());
     }
 
     private List<Integer> shardsToRaise(int server) {
         return server(server).beat().stream()
-                .filter(instruction -> instruction.getSetLevel().getLevel() == 2)
+                .filter(instruction -> instruction.getSetLevel().getLevel() == HIGHEST)
                 .map(Instruction::getShard)
                 .toList();
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.manager.membership.roster.ChangePhase;
@@ -90,7 +91,7 @@ class CodecTest {
         ManagerEntry entry = entry();
 
         assertUnreadable(entry.toBuilder().setFormat(2), "format 2 (known: 1)");
-        assertUnreadable(entry.toBuilder().setLevel(3), "level 3 (known: 1 to 2)");
+        assertUnreadable(entry.toBuilder().setLevel(99), "level 99 (known: 1 to " + FeatureLevel.HIGHEST + ")");
         assertUnreadable(entry.toBuilder().clearMarkServer(), "no command");
     }
 

@@ -9,7 +9,7 @@ public final class LogFormat {
     /** Format of the entries this release writes, and the only one it reads. */
     public static final int FORMAT = 1;
 
-    /** Highest level of semantics this release knows. Replicas stop at entries and states of a higher one. */
+    /** The highest feature level that this release knows. Replicas stop at entries and states of a higher one. */
     public static final int HIGHEST_LEVEL = FeatureLevel.HIGHEST;
 
     /** Lowest level there is. */

@@ -10,6 +10,7 @@ import io.ringkv.manager.control.reconcile.Instructions;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.Decision;
 import io.ringkv.manager.state.ManagedShard;
+import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.command.ActivateLevel;
 import io.ringkv.manager.state.command.RaiseLevel;
 import io.ringkv.rpc.ClusterPlan;
@@ -46,10 +47,14 @@ public final class UpgradeController {
 
     /** The command that raises the cluster to the highest level of this release. It may be refused. */
     public RaiseLevel command(ClusterState state) {
+        return command(state, FeatureLevel.HIGHEST);
+    }
+
+    private RaiseLevel command(ClusterState state, int level) {
         return new RaiseLevel(
-                FeatureLevel.HIGHEST,
+                level,
                 roster(state)
-                        .filter(manager -> managers.levelOf(manager) >= FeatureLevel.HIGHEST)
+                        .filter(manager -> managers.levelOf(manager) >= level)
                         .toList());
     }
 
@@ -73,39 +78,45 @@ public final class UpgradeController {
                 .map(ManagerRecord::id);
     }
 
-    private boolean canRaise(ClusterState state) {
-        return !command(state).decide(state).events().isEmpty();
+    private boolean canRaise(ClusterState state, int level) {
+        return !command(state, level).decide(state).events().isEmpty();
     }
 
     /**
-     * Raises the level of a new cluster whose shards could be placed now.
+     * Raises a new cluster, whose shards could be placed now, to the highest level that all of its processes support.
      *
      * @return whether the placement must wait. It does not wait for a process of an older release, and only briefly
      *     for a manager that is silent, unless the cluster is created for a restore
      */
     public boolean raiseBeforePlacement(ClusterState state, long nowMillis) {
-        if (state.level() == FeatureLevel.HIGHEST) {
+        // An older release may not understand the backup, and 0.1 would create open shards.
+        boolean isRestore =
+                !state.requireBootstrapRecord().settings().backupId().isEmpty();
+        int level = isRestore ? FeatureLevel.HIGHEST : commonLevel(state);
+        if (state.level() >= level) {
             return false;
         }
-        if (canRaise(state)) {
-            proposals.propose("raise-level", command(state));
+        if (canRaise(state, level)) {
+            proposals.propose("raise-level", command(state, level));
             return true;
         }
-        boolean hasOlderServer = state.servers().values().stream()
-                .anyMatch(server -> server.isPresent() && server.levelHighest() < FeatureLevel.HIGHEST);
-        boolean hasOlderManager =
-                roster(state).map(managers::levelOf).anyMatch(level -> level > 0 && level < FeatureLevel.HIGHEST);
-        if (!state.requireBootstrapRecord().settings().backupId().isEmpty()) {
-            // The first release would create open shards.
+        if (isRestore) {
             return true;
-        }
-        if (hasOlderServer || hasOlderManager) {
-            return false;
         }
         if (waitingSinceMillis < 0) {
             waitingSinceMillis = nowMillis;
         }
         return nowMillis - waitingSinceMillis < REPORT_WAIT_MILLIS;
+    }
+
+    /** The highest level that all servers, and the managers that have reported, support. */
+    private int commonLevel(ClusterState state) {
+        return Stream.concat(
+                        state.servers().values().stream()
+                                .filter(RegisteredServer::isPresent)
+                                .map(RegisteredServer::levelHighest),
+                        roster(state).map(managers::levelOf).filter(level -> level > 0))
+                .reduce(FeatureLevel.HIGHEST, Math::min);
     }
 
     /**
@@ -135,12 +146,17 @@ public final class UpgradeController {
         return state.isPlaced() && state.activeLevel() < state.level();
     }
 
-    /** A replica reports only what it has applied, so one report proves that the shard has committed the level. */
+    /**
+     * A replica reports only what it has applied, so one report proves that the shard has committed the level. A report
+     * with an unpublished split does not count, because the child starts at the level that its parent had at the split.
+     */
     private Stream<ManagedShard> shardsBehind(ClusterState state) {
         return state.shards().values().stream()
                 .filter(shard -> shard.record().voters().stream()
                         .map(voter -> heartbeats.replica(voter, shard))
-                        .noneMatch(report -> report != null && report.getLevel() >= state.level()));
+                        .noneMatch(report -> report != null
+                                && report.getLevel() >= state.level()
+                                && report.getRangeEpoch() <= shard.record().rangeEpoch()));
     }
 
     /** Human-readable notices about an upgrade that is possible or in progress. */
@@ -155,7 +171,7 @@ public final class UpgradeController {
             notices.add("The upgrade to feature level " + state.level() + " is waiting for the leaders of shards "
                     + String.join(", ", behind.subList(0, Math.min(SHARDS_NAMED, behind.size())))
                     + (behind.size() > SHARDS_NAMED ? " and " + (behind.size() - SHARDS_NAMED) + " more." : "."));
-        } else if (state.isPlaced() && canRaise(state)) {
+        } else if (state.isPlaced() && canRaise(state, FeatureLevel.HIGHEST)) {
             notices.add("All servers and managers support feature level " + FeatureLevel.HIGHEST
                     + ". To finish the upgrade, which cannot be undone, run: ringkv cluster upgrade");
         }
