@@ -136,7 +136,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its open-file limit."
-          description: "Raise the limit; see docs/operate/install.md."
+          description: "Raise the limit; see docs/operate/configure.md."
 
       - alert: RingKvCertificateExpiring
         expr: (ringkv_tls_expiry_timestamp_seconds > 0) - time() < 30 * 86400

@@ -1,5 +1,5 @@
 # Adapts the JVM's options to the platform: its limits, the options that it sets itself, and its temporary directory.
-# To be sourced. fit_to_platform starts no program, because every command runs it. See docs/operate/install.md.
+# To be sourced. fit_to_platform starts no program, because every command runs it. See docs/operate/configure.md.
 # shellcheck shell=bash
 
 # Sets `mib` to a size as the JVM reads it, such as 512m or 2g; fails for anything else.

@@ -363,7 +363,7 @@ public enum ErrorCode {
             IO,
             GrpcStatus.DATA_LOSS,
             "The store of a replica is corrupt.",
-            "No action is needed; the store is rebuilt from the log."),
+            "The server rebuilds the store from its log. If requests keep failing, check its disk and run ringkv doctor."),
     LOG_ENTRY_UNKNOWN(
             1103,
             IO,

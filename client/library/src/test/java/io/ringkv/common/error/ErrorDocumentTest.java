@@ -30,7 +30,7 @@ class ErrorDocumentTest {
         StringBuilder text = new StringBuilder("""
                 # Errors
 
-                Every RingKV error has a code with a name and a number. Numbers never change; names may. The hundreds of
+                Every RingKV error has a code with a name and a number. Neither ever changes. The hundreds of
                 a number determine its family, and the family tells the caller how to react, so a client can also handle
                 codes from newer releases. A number outside all families counts as INTERNAL.
 

@@ -30,12 +30,18 @@ final class DocLinksTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.*)$");
     private static final Pattern PAGE_REFERENCE = Pattern.compile("\\bdocs/[\\w/-]+\\.md\\b(#[\\w-]+)?");
 
-    @Test
-    void linksInTheManualResolve() throws IOException {
+    /** All pages of the manual. */
+    static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>(filesBelow("docs"));
         pages.removeIf(file -> !file.toString().endsWith(".md"));
         pages.add(SourceTree.path("README.md"));
         pages.add(SourceTree.path("CONTRIBUTING.md"));
+        return pages;
+    }
+
+    @Test
+    void linksInTheManualResolve() throws IOException {
+        List<Path> pages = pages();
 
         List<String> broken = new ArrayList<>();
         for (Path page : pages) {

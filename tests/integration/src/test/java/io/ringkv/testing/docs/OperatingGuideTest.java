@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
-import io.ringkv.common.SourceTree;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -21,27 +21,6 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Checks that the command line accepts the {@code ringkv} commands that the manual shows. Nothing is executed. */
 final class OperatingGuideTest {
-
-    private static final List<String> PAGES = List.of(
-            "README.md",
-            "docs/operate/backup.md",
-            "docs/reference/cli.md",
-            "docs/operate/install.md",
-            "docs/reference/shell.md",
-            "docs/operate/configure.md",
-            "docs/guide/import-export.md",
-            "docs/operate/scale.md",
-            "docs/guide/leases.md",
-            "docs/operate/monitor.md",
-            "docs/operate/security.md",
-            "docs/guide/transactions.md",
-            "docs/guide/watch.md",
-            "docs/operate/troubleshooting.md",
-            "docs/operate/upgrade.md",
-            "docs/operate/users.md",
-            "docs/operate/disaster-recovery.md",
-            "docs/reference/performance.md",
-            "docs/reference/guarantees.md");
 
     /** The arguments of a command at the start of a line or after a pipe, up to a comment, pipe or redirection. */
     private static final Pattern EXAMPLE =
@@ -89,8 +68,8 @@ final class OperatingGuideTest {
 
     static List<String> examples() throws IOException {
         List<String> examples = new ArrayList<>();
-        for (String page : PAGES) {
-            examples.addAll(find(EXAMPLE, Files.readString(SourceTree.path(page))));
+        for (Path page : DocLinksTest.pages()) {
+            examples.addAll(find(EXAMPLE, Files.readString(page)));
         }
         assertThat(examples).hasSizeGreaterThan(60);
         return examples.stream().distinct().toList();
@@ -98,8 +77,8 @@ final class OperatingGuideTest {
 
     static List<String> mentions() throws IOException {
         List<String> mentions = new ArrayList<>();
-        for (String page : PAGES) {
-            mentions.addAll(find(MENTION, Files.readString(SourceTree.path(page))));
+        for (Path page : DocLinksTest.pages()) {
+            mentions.addAll(find(MENTION, Files.readString(page)));
         }
         return mentions.stream().distinct().toList();
     }
