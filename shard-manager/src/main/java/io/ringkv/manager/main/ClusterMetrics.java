@@ -1,5 +1,8 @@
 package io.ringkv.manager.main;
 
+import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.health.ClusterHealth.ManagerProblem;
+import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.operation.OperationKind;
@@ -43,7 +46,7 @@ final class ClusterMetrics {
         samples.gauge(
                 "ringkv_cluster_managers_unreachable",
                 "Members of the manager group that do not respond to its leader",
-                count(status.getManagersList(), manager -> !manager.getStandby() && !manager.getReachable()));
+                ClusterHealth.of(status).managers(ManagerProblem.UNREACHABLE).size());
     }
 
     private static void sampleShards(Samples samples, ClusterStatus status) {
@@ -51,11 +54,11 @@ final class ClusterMetrics {
         samples.gauge(
                 "ringkv_cluster_shards_without_leader",
                 "Shards without a leader",
-                count(shards, shard -> shard.getLeader() == 0));
+                ClusterHealth.of(status).shards(ShardProblem.NO_LEADER).size());
         samples.gauge(
                 "ringkv_cluster_shards_under_replicated",
                 "Shards with fewer healthy replicas than the replication factor",
-                count(shards, shard -> shard.getHealthyReplicas() < status.getReplicationFactor()));
+                ClusterHealth.of(status).shards(ShardProblem.UNDER_REPLICATED).size());
         samples.gauge(
                 "ringkv_cluster_shards_diverged",
                 "Shards whose replicas differ without a majority in agreement",

@@ -4,10 +4,11 @@ import io.ringkv.cli.Scripts;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.LabelRanges;
+import io.ringkv.common.health.ClusterHealth.ManagerProblem;
+import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.rpc.ManagerStatus;
 import io.ringkv.rpc.OperationStatus;
 import io.ringkv.rpc.ProcessIdentity;
-import io.ringkv.rpc.ReplicaRole;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ServerState;
 import io.ringkv.rpc.ServerStatus;
@@ -71,9 +72,8 @@ final class ClusterChecks {
 
     private void managers() {
         List<ManagerStatus> managers = view.members();
-        long reachable = managers.stream()
-                .filter(manager -> manager.getReachable() || manager.getLeader())
-                .count();
+        int reachable = managers.size()
+                - view.health().managers(ManagerProblem.UNREACHABLE).size();
         String evidence = reachable + " of " + managers.size() + " managers answer, leader "
                 + (view.managerLeader() == null ? "none" : view.managerLeader());
         if (!view.status().getComplete()) {
@@ -100,7 +100,7 @@ final class ClusterChecks {
         if (!view.status().getComplete()) {
             return; // only the manager leader has current reports of all shards
         }
-        List<String> leaderless = shards(shard -> !ClusterView.isLed(shard));
+        List<String> leaderless = view.health().shards(ShardProblem.NO_LEADER);
         if (!view.status().getPlaced()
                 && view.servers().size() >= view.status().getExpectedServers()
                 && view.status().getNoticesCount() > 0) {
@@ -135,8 +135,8 @@ final class ClusterChecks {
             return;
         }
         int factor = view.status().getReplicationFactor();
-        List<String> critical = shards(ClusterChecks::lacksMajority);
-        List<String> few = shards(shard -> !view.isFullyReplicated(shard));
+        List<String> critical = view.health().shards(ShardProblem.NO_MAJORITY);
+        List<String> few = view.health().shards(ShardProblem.UNDER_REPLICATED);
         if (!critical.isEmpty()) {
             found.add(DoctorFinding.failure(
                     "replication",
@@ -156,14 +156,6 @@ final class ClusterChecks {
             found.add(DoctorFinding.ok("replication", "each shard has " + factor + " healthy replicas"));
         }
         found.add(AgreementChecks.of(view));
-    }
-
-    /** Counts the current voters, whose number differs from the replication factor while that is being changed. */
-    private static boolean lacksMajority(ShardStatus shard) {
-        long voters = shard.getRecord().getReplicasList().stream()
-                .filter(replica -> replica.getRole() == ReplicaRole.REPLICA_ROLE_VOTER)
-                .count();
-        return 2L * shard.getHealthyReplicas() <= voters;
     }
 
     private void failedReplicas() {
@@ -395,13 +387,6 @@ final class ClusterChecks {
     private static int spread(List<ServerStatus> servers, ToIntFunction<ServerStatus> count) {
         int most = servers.stream().mapToInt(count).max().orElse(0);
         return most - servers.stream().mapToInt(count).min().orElse(0);
-    }
-
-    private List<String> shards(Predicate<ShardStatus> wanted) {
-        return view.shards().stream()
-                .filter(wanted)
-                .map(shard -> Integer.toString(shard.getRecord().getShard()))
-                .toList();
     }
 
     private List<String> servers(Predicate<ServerStatus> wanted) {

@@ -2,6 +2,7 @@ package io.ringkv.cli.doctor;
 
 import io.ringkv.cli.status.ClusterView;
 import io.ringkv.cli.status.FeatureLevels;
+import io.ringkv.common.health.ClusterHealth.ManagerProblem;
 import io.ringkv.rpc.ManagerStatus;
 import java.util.List;
 
@@ -39,7 +40,7 @@ final class UpgradeChecks {
                 .filter(manager -> manager.getComparedIndex() > 0)
                 .toList();
         List<ManagerStatus> diverged = compared.stream()
-                .filter(manager -> manager.getDivergedIndex() > 0)
+                .filter(manager -> view.health().has(manager, ManagerProblem.DIVERGED))
                 .toList();
         if (diverged.isEmpty()) {
             return DoctorFinding.ok(

@@ -1,5 +1,10 @@
 package io.ringkv.cli.status;
 
+import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.health.ClusterHealth.ClusterProblem;
+import io.ringkv.common.health.ClusterHealth.ManagerProblem;
+import io.ringkv.common.health.ClusterHealth.ServerProblem;
+import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.ring.TokenRange;
@@ -14,11 +19,9 @@ import io.ringkv.rpc.ShardStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -36,8 +39,6 @@ public final class ClusterView {
     private final ClusterStatus status;
     private final List<ShardStatus> shards;
     private final Map<Long, ServerStatus> serversById = new HashMap<>();
-    private final Set<Long> activeServers = new HashSet<>();
-    private final Set<Long> readOnlyServers = new HashSet<>();
     private final Map<Long, Integer> shardsByLeader = new HashMap<>();
     private final Map<Long, Integer> placedByServer = new HashMap<>();
 
@@ -50,12 +51,6 @@ public final class ClusterView {
         for (ServerStatus server : status.getServersList()) {
             long id = server.getServer().getServerId();
             serversById.put(id, server);
-            if (isInService(server)) {
-                activeServers.add(id);
-            }
-            if (server.getReadOnly()) {
-                readOnlyServers.add(id);
-            }
         }
         for (ShardStatus shard : status.getShardsList()) {
             shardsByLeader.merge(shard.getLeader(), 1, Integer::sum);
@@ -63,6 +58,10 @@ public final class ClusterView {
                     .getReplicasList()
                     .forEach(replica -> placedByServer.merge(replica.getServerId(), 1, Integer::sum));
         }
+    }
+
+    public ClusterHealth health() {
+        return ClusterHealth.of(status);
     }
 
     public ClusterStatus status() {
@@ -109,27 +108,19 @@ public final class ClusterView {
 
     /** Numbers of the shards that are closed to users until a restore has ended. */
     public List<String> closedShards() {
-        return shards.stream()
-                .filter(ShardStatus::getRestoring)
-                .map(shard -> Integer.toString(shard.getRecord().getShard()))
-                .toList();
+        return health().shards(ShardProblem.RESTORING);
     }
 
     int shardsWithLeader() {
-        return (int) status.getShardsList().stream().filter(ClusterView::isLed).count();
+        return health().shardsWithout(ShardProblem.NO_LEADER);
     }
 
     int shardsFullyReplicated() {
-        return (int)
-                status.getShardsList().stream().filter(this::isFullyReplicated).count();
-    }
-
-    public static boolean isLed(ShardStatus shard) {
-        return shard.getLeader() != 0;
+        return health().shardsWithout(ShardProblem.UNDER_REPLICATED);
     }
 
     public boolean isFullyReplicated(ShardStatus shard) {
-        return shard.getHealthyReplicas() >= status.getReplicationFactor();
+        return !health().has(shard, ShardProblem.UNDER_REPLICATED);
     }
 
     /** Label of the manager that leads, or null. */
@@ -155,7 +146,7 @@ public final class ClusterView {
 
     /** Whether the server is ACTIVE or DRAINING. The reports of any other server are out of date. */
     public boolean isInService(long serverId) {
-        return activeServers.contains(serverId);
+        return ClusterHealth.isInService(server(serverId));
     }
 
     /** How many replicas the shard map places on a server. */
@@ -165,12 +156,14 @@ public final class ClusterView {
 
     /** How many replicas a server reports, or how many are placed on it if it does not report now. */
     int replicaCount(ServerStatus server) {
-        return isInService(server) && server.hasHeartbeatAgeMillis() ? server.getReplicas() : placedReplicas(server);
+        return ClusterHealth.isInService(server) && server.hasHeartbeatAgeMillis()
+                ? server.getReplicas()
+                : placedReplicas(server);
     }
 
     /** Label of the leader, or {@code -}. */
     String leader(ShardStatus shard) {
-        return isLed(shard) ? label(shard.getLeader()) : "-";
+        return ClusterHealth.isLed(shard) ? label(shard.getLeader()) : "-";
     }
 
     /** How many shards a server leads now. Its own last report would be stale after a crash. */
@@ -204,31 +197,31 @@ public final class ClusterView {
     /** The reasons why the cluster is not ready, most important first; empty if it is ready. */
     public List<String> problems() {
         List<String> problems = new ArrayList<>(ReportedLoss.problems(this));
-        if (!status.getComplete()) {
+        if (health().has(ClusterProblem.NO_MANAGER_LEADER)) {
             problems.add("no manager leader answers: reads and writes continue, but nothing is repaired");
         }
-        if (!status.getPlaced() && status.getComplete()) {
+        if (health().has(ClusterProblem.NOT_PLACED)) {
             problems.add("the shards are not placed yet: " + servers().size() + " of " + status.getExpectedServers()
                     + " expected servers have joined");
         }
         for (ManagerStatus manager : members()) {
-            if (!manager.getReachable() && !manager.getLeader() && status.getComplete()) {
+            if (health().has(manager, ManagerProblem.UNREACHABLE) && status.getComplete()) {
                 problems.add("manager " + manager.getManager().getLabel() + " is "
                         + (manager.getDown() ? "DOWN" : "not reachable"));
             }
         }
         members().stream()
-                .filter(manager -> manager.getDivergedIndex() > 0)
+                .filter(manager -> health().has(manager, ManagerProblem.DIVERGED))
                 .forEach(manager -> problems.add("manager "
                         + manager.getManager().getLabel() + " has a different state than the leader after log entry "
                         + manager.getDivergedIndex()));
-        if (status.getComplete() && members().size() < status.getManagersWanted()) {
+        if (health().has(ClusterProblem.TOO_FEW_MANAGERS)) {
             problems.add(
                     "the manager group has " + members().size() + " of " + status.getManagersWanted() + " members");
         }
         Map<String, List<String>> unwanted = new TreeMap<>();
         for (ServerStatus server : servers()) {
-            if (!isInService(server)) {
+            if (health().has(server, ServerProblem.OUT_OF_SERVICE)) {
                 unwanted.computeIfAbsent(state(server.getServer().getState()), state -> new ArrayList<>())
                         .add(server.getServer().getLabel());
             }
@@ -241,42 +234,23 @@ public final class ClusterView {
         return problems;
     }
 
-    /** Draining is requested by an operator, so it does not count as a problem. */
-    private static boolean isInService(ServerStatus server) {
-        return switch (server.getServer().getState()) {
-            case SERVER_STATE_ACTIVE, SERVER_STATE_DRAINING -> true;
-            default -> false;
-        };
-    }
-
     private void addShardProblems(List<String> problems) {
-        if (!status.getComplete()) {
+        if (health().has(ClusterProblem.NO_MANAGER_LEADER)) {
             return; // only the manager leader has current reports of all shards
         }
-        List<String> leaderless = new ArrayList<>();
-        List<String> underReplicated = new ArrayList<>();
-        List<String> full = new ArrayList<>();
-        for (ShardStatus shard : shards()) {
-            String number = Integer.toString(shard.getRecord().getShard());
-            if (!isLed(shard)) {
-                leaderless.add(number);
-            }
-            if (readOnlyServers.contains(shard.getLeader())) {
-                full.add(number);
-            }
-            if (!isFullyReplicated(shard)) {
-                underReplicated.add(number);
-            }
-        }
+        List<String> full = shards.stream()
+                .filter(shard -> health().has(server(shard.getLeader()), ServerProblem.DISK_FULL))
+                .map(shard -> Integer.toString(shard.getRecord().getShard()))
+                .toList();
         List<String> disagreeing = status.getDisagreementsList().stream()
                 .map(disagreement -> Integer.toString(disagreement.getShard()))
                 .toList();
         addList(problems, disagreeing, "without a majority of replicas that agree");
         addList(problems, closedShards(), "closed until ringkv cluster bootstrap --restore has finished");
-        addList(problems, leaderless, "without a leader");
+        addList(problems, health().shards(ShardProblem.NO_LEADER), "without a leader");
         problems.addAll(ShardCauses.summary(this));
         addList(problems, full, "led by a server whose disk is full, so new data is refused");
-        addList(problems, underReplicated, "under-replicated");
+        addList(problems, health().shards(ShardProblem.UNDER_REPLICATED), "under-replicated");
         List<String> late = shards().stream()
                 .flatMap(shard -> catchingUp(shard).stream())
                 .distinct()
@@ -291,7 +265,7 @@ public final class ClusterView {
     public List<String> away(ShardStatus shard) {
         return shard.getRecord().getReplicasList().stream()
                 .map(Replica::getServerId)
-                .filter(server -> !activeServers.contains(server))
+                .filter(server -> !isInService(server))
                 .map(this::label)
                 .sorted(LabelOrder.INSTANCE)
                 .toList();
@@ -303,7 +277,7 @@ public final class ClusterView {
                 .filter(replica -> replica.getReported()
                         && replica.getFailure().isEmpty()
                         && !replica.getCaughtUp()
-                        && activeServers.contains(replica.getServerId()))
+                        && isInService(replica.getServerId()))
                 .map(replica -> label(replica.getServerId()))
                 .sorted(LabelOrder.INSTANCE)
                 .toList();

@@ -5,6 +5,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ServerStatus;
@@ -106,7 +107,7 @@ public abstract class InspectCommand extends ClientCommand {
         object.put("shard", shard.getRecord().getShard());
         object.put("start", ClusterView.range(shard).startExclusive().toString());
         object.put("end", ClusterView.range(shard).endInclusive().toString());
-        object.put("leader", ClusterView.isLed(shard) ? view.leader(shard) : null);
+        object.put("leader", ClusterHealth.isLed(shard) ? view.leader(shard) : null);
         object.put("replicas", view.replicaLabels(shard));
         object.put("healthyReplicas", shard.getHealthyReplicas());
         object.put("catchingUp", view.catchingUp(shard));

@@ -2,6 +2,7 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.rpc.LedgerState;
 import io.ringkv.rpc.ReplicaStatus;
 import io.ringkv.rpc.ServerStatus;
@@ -24,14 +25,14 @@ final class ShardCauses {
     static List<String> summary(ClusterView view) {
         List<ShardStatus> affected = view.shards().stream()
                 .filter(shard ->
-                        !ClusterView.isLed(shard) || (!view.isFullyReplicated(shard) && hasFailure(view, shard)))
+                        !ClusterHealth.isLed(shard) || (!view.isFullyReplicated(shard) && hasFailure(view, shard)))
                 .filter(shard -> !of(view, shard).isEmpty())
-                .sorted(Comparator.comparing(ClusterView::isLed).thenComparing(shard -> !hasFailure(view, shard)))
+                .sorted(Comparator.comparing(ClusterHealth::isLed).thenComparing(shard -> !hasFailure(view, shard)))
                 .toList();
         List<String> lines = new ArrayList<>();
         for (ShardStatus shard : affected.subList(0, Math.min(SHARDS_NAMED, affected.size()))) {
             lines.add("shard " + shard.getRecord().getShard()
-                    + (ClusterView.isLed(shard) ? " has a failed replica: " : " has no leader: ")
+                    + (ClusterHealth.isLed(shard) ? " has a failed replica: " : " has no leader: ")
                     + String.join("; ", of(view, shard)));
         }
         if (affected.size() > SHARDS_NAMED) {

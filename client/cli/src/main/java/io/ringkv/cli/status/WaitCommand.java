@@ -6,6 +6,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.rpc.ClusterPlan;
 import io.ringkv.rpc.PlanNothing;
 import io.ringkv.rpc.PlanQuestion;
@@ -211,7 +212,7 @@ public final class WaitCommand extends ClientCommand {
 
     private static @Nullable String replicated(ClusterView view) {
         List<ShardStatus> wanting = view.shards().stream()
-                .filter(shard -> !ClusterView.isLed(shard)
+                .filter(shard -> !ClusterHealth.isLed(shard)
                         || shard.getRecord().getReplicasCount() != view.status().getReplicationFactor()
                         || !view.isFullyReplicated(shard))
                 .toList();

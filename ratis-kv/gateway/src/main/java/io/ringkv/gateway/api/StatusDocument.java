@@ -1,6 +1,8 @@
 package io.ringkv.gateway.api;
 
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.health.ClusterHealth.ShardProblem;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.rpc.ClusterStatus;
@@ -19,15 +21,9 @@ final class StatusDocument {
         List<ShardStatus> all = status.getShardsList();
         Map<String, Object> shards = new LinkedHashMap<>();
         shards.put("total", all.size());
-        shards.put(
-                "withLeader",
-                all.stream().filter(shard -> shard.getLeader() != 0).count());
-        shards.put(
-                "fullyReplicated",
-                all.stream()
-                        .filter(shard -> shard.getHealthyReplicas() >= status.getReplicationFactor())
-                        .count());
-
+        ClusterHealth health = ClusterHealth.of(status);
+        shards.put("withLeader", health.shardsWithout(ShardProblem.NO_LEADER));
+        shards.put("fullyReplicated", health.shardsWithout(ShardProblem.UNDER_REPLICATED));
         Map<String, Object> document = Json.document();
         document.put("version", BuildVersion.withCommit());
         document.put("clusterId", status.getClusterId().isEmpty() ? "" : IdMessages.clusterId(status.getClusterId()));

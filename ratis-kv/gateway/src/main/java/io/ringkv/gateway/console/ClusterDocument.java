@@ -1,5 +1,6 @@
 package io.ringkv.gateway.console;
 
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.IdMessages;
@@ -81,7 +82,7 @@ final class ClusterDocument {
         tree.put("httpAddress", server.getVitals().getHttpAddress());
         tree.put("zone", server.getServer().getZone());
         tree.put("state", ClusterProblems.stateOf(server));
-        tree.put("inService", ClusterProblems.isInService(server));
+        tree.put("inService", ClusterHealth.isInService(server));
         tree.put("maintenance", server.hasMaintenanceLeftMillis());
         tree.put("readOnly", server.getReadOnly());
         tree.put("dataBytes", server.getDataBytes());
@@ -146,7 +147,7 @@ final class ClusterDocument {
     }
 
     private boolean isInService(long id) {
-        return ClusterProblems.isInService(servers.getOrDefault(id, ServerStatus.getDefaultInstance()));
+        return ClusterHealth.isInService(servers.getOrDefault(id, ServerStatus.getDefaultInstance()));
     }
 
     /** Empty for no server and for a removed one. */

@@ -25,6 +25,7 @@ final class ArchitectureRules {
             "common.shardmap",
             "common.id",
             "common.error",
+            "common.health",
             "auth.rules",
             "server.memory",
             "server.shard",

@@ -3,6 +3,7 @@ package io.ringkv.lab.nemesis;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.ManagerStatus;
@@ -239,18 +240,12 @@ final class Members {
     @Nullable
     String problem() {
         ClusterStatus status = status();
-        if (status == null || !status.getComplete()) {
+        if (status == null) {
             return "no manager is the leader";
         }
-        for (ShardStatus shard : status.getShardsList()) {
-            // Not as many as it has now: one that was lost leaves the shard before another comes.
-            int wanted =
-                    Math.max(status.getReplicationFactor(), shard.getRecord().getReplicasCount());
-            if (shard.getLeader() == 0 || shard.getHealthyReplicas() < wanted) {
-                return "shard " + shard.getRecord().getShard() + " has "
-                        + (shard.getLeader() == 0 ? "no" : "a") + " leader and " + shard.getHealthyReplicas() + " of "
-                        + wanted + " healthy replicas";
-            }
+        String missing = ClusterHealth.of(status).whyNotReady();
+        if (missing != null) {
+            return missing;
         }
         boolean isSplitting =
                 runsSplit(status) || status.getShardsList().stream().anyMatch(ShardStatus::getHoldsSplitHalf);

@@ -4,7 +4,7 @@ import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.common.health.ClusterHealth;
 import io.ringkv.rpc.ShardStatus;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -18,22 +18,7 @@ final class ClusterProbe {
     /** Returns the reason why the cluster is not ready, or null if it is ready. */
     static @Nullable String problem(BlockingRingKvClient client) {
         try {
-            ClusterStatus status = client.status(SHORT);
-            if (!status.getComplete()) {
-                return "no manager is the leader";
-            }
-            if (!status.getPlaced()) {
-                return "the shards have not been placed yet; servers: " + status.getServersCount();
-            }
-            for (ShardStatus shard : status.getShardsList()) {
-                if (shard.getLeader() == 0
-                        || shard.getHealthyReplicas() < shard.getRecord().getReplicasCount()) {
-                    return "shard " + shard.getRecord().getShard() + " has "
-                            + (shard.getLeader() == 0 ? "no" : "a") + " leader and " + shard.getHealthyReplicas()
-                            + " healthy replicas";
-                }
-            }
-            return null;
+            return ClusterHealth.of(client.status(SHORT)).whyNotReady();
         } catch (RingKvException e) {
             return e.getMessage();
         }

@@ -423,7 +423,7 @@ public final class EmbeddedCluster implements AutoCloseable {
 
     /**
      * Waits until there is a leading manager, the shards are placed, and every shard has a leader and all its replicas
-     * are healthy.
+     * are healthy. A shard with fewer replicas than the replication factor is not ready.
      *
      * @throws IllegalStateException on timeout; the message says what is missing
      */
