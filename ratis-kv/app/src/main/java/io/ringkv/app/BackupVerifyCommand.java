@@ -2,16 +2,18 @@ package io.ringkv.app;
 
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
-import io.ringkv.cli.backup.Backup;
-import io.ringkv.cli.backup.Manifest;
-import io.ringkv.cli.backup.Progress;
-import io.ringkv.cli.backup.Restore;
-import io.ringkv.cli.backup.Shards;
+import io.ringkv.cli.backup.BackupReport;
+import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Restore;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -52,7 +54,7 @@ public final class BackupVerifyCommand extends RingKvTask {
     @Override
     protected int run(Console console) throws IOException {
         Manifest manifest;
-        try (Progress progress = new Progress(context().errTerminal(), console::draw)) {
+        try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             Backup backup = Backup.check(directory, progress);
             manifest = backup.manifest();
             if (!filesOnly) {
@@ -60,12 +62,12 @@ public final class BackupVerifyCommand extends RingKvTask {
             }
         }
         if (console.json()) {
-            Map<String, @Nullable Object> document = Backup.describe(manifest);
+            Map<String, @Nullable Object> document = BackupReport.describe(manifest);
             document.put("restored", !filesOnly);
             console.document(document);
         } else {
-            console.line(
-                    (filesOnly ? "The files are intact: " : "Restored and read back ") + Backup.summarize(manifest));
+            console.line((filesOnly ? "The files are intact: " : "Restored and read back ")
+                    + BackupReport.summarize(manifest));
             if (!filesOnly && !manifest.usersChecksum().isEmpty()) {
                 console.line("Restored and read back the users and roles.");
             }

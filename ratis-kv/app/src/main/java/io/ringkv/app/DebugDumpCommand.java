@@ -11,7 +11,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.dump.DumpedReplica;
 import io.ringkv.server.dump.KeyDump;
 import io.ringkv.server.dump.StoppedServer;

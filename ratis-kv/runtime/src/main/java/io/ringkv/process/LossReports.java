@@ -1,6 +1,6 @@
 package io.ringkv.process;
 
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.workaround.CommittedLogGuard;
 import io.ringkv.rpc.DataLoss;
 import java.io.IOException;

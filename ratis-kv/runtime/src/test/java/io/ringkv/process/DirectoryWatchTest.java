@@ -2,8 +2,8 @@ package io.ringkv.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.file.DirectoryLock;
-import io.ringkv.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.ringkv.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import java.io.IOException;

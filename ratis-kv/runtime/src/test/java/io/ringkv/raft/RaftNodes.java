@@ -3,8 +3,8 @@ package io.ringkv.raft;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.ringkv.client.Awaiting;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.support.HostWatch;

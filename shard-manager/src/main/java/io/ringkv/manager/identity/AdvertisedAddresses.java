@@ -1,7 +1,7 @@
 package io.ringkv.manager.identity;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.process.ProcessAddresses;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;

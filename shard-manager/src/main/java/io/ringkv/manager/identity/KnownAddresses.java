@@ -1,6 +1,6 @@
 package io.ringkv.manager.identity;
 
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -2,8 +2,8 @@ package io.ringkv.manager.identity;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ManagerId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.process.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -2,7 +2,7 @@ package io.ringkv.manager.identity;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

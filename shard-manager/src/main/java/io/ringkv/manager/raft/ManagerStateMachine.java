@@ -1,7 +1,7 @@
 package io.ringkv.manager.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.manager.log.EntryCodec;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.log.StateSnapshot;

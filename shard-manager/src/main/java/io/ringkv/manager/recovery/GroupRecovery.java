@@ -2,10 +2,10 @@ package io.ringkv.manager.recovery;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.shardmap.ManagerRecord;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.manager.identity.AdvertisedAddresses;
 import io.ringkv.manager.identity.JoinRecord;
 import io.ringkv.manager.identity.KnownAddresses;

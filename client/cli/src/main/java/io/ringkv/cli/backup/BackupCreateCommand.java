@@ -4,6 +4,8 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Shards;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -37,17 +39,17 @@ public final class BackupCreateCommand extends ClientCommand {
     @Override
     protected int run(RingKvClient client, Console console) {
         BackupWriter.Result result;
-        try (Progress progress = new Progress(context().errTerminal(), console::draw)) {
+        try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             result = BackupWriter.write(Shards.of(client), directory, timeout(), progress);
         }
         if (console.json()) {
-            Map<String, @Nullable Object> document = Backup.describe(result.manifest());
+            Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());
             document.put("pausedMillis", result.pausedMillis());
             document.put("leasedKeysLeftOut", result.leasedKeys());
             console.document(document);
             return 0;
         }
-        console.line("Backed up " + Backup.summarize(result.manifest()));
+        console.line("Backed up " + BackupReport.summarize(result.manifest()));
         console.line("Writes were paused for at most " + result.pausedMillis() + " ms.");
         if (result.leasedKeys() > 0) {
             console.line("Keys left out because they are attached to a lease: " + Sizes.count(result.leasedKeys()));

@@ -1,4 +1,4 @@
-/** Consistent cuts, the backup format, and the tools that write and restore backups. */
+/** The backup command, and the output of commands that read backups. */
 @NullMarked
 package io.ringkv.cli.backup;
 

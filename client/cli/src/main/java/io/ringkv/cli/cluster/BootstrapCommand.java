@@ -4,16 +4,18 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.TlsFlags;
-import io.ringkv.cli.backup.Backup;
-import io.ringkv.cli.backup.Manifest;
-import io.ringkv.cli.backup.Progress;
-import io.ringkv.cli.backup.Restore;
-import io.ringkv.cli.backup.Shards;
+import io.ringkv.cli.backup.BackupReport;
+import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.TlsOptions;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Restore;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
@@ -144,7 +146,7 @@ public final class BootstrapCommand extends RingKvTask {
         BootstrapReply reply;
         Backup backup;
         boolean restored;
-        try (Progress progress = new Progress(context().errTerminal(), console::draw)) {
+        try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
             backup = Backup.check(restore, progress);
             if (backup.users().getEnabled()
                     && signIn.isEmpty()
@@ -171,7 +173,7 @@ public final class BootstrapCommand extends RingKvTask {
         print(console, reply, backup.manifest());
         console.say(
                 restored
-                        ? "Restored and verified " + Backup.summarize(backup.manifest())
+                        ? "Restored and verified " + BackupReport.summarize(backup.manifest())
                         : "The backup was restored earlier; nothing was changed.");
         return 0;
     }
@@ -268,7 +270,7 @@ public final class BootstrapCommand extends RingKvTask {
                 document.put("replicationFactor", settings.getReplicationFactor());
                 document.put("managers", describe(reply.getManagersList()));
                 if (restored != null) {
-                    document.put("restored", Backup.describe(restored));
+                    document.put("restored", BackupReport.describe(restored));
                 }
                 console.document(document);
             }

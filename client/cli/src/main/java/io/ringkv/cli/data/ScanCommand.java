@@ -1,11 +1,11 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
-import io.ringkv.cli.backup.Cut;
-import io.ringkv.cli.backup.Shards;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.client.backup.Cut;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.time.Duration;

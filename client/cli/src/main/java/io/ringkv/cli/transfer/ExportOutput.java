@@ -7,6 +7,7 @@ import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -15,7 +16,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.FileSystemLoopException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Objects;
@@ -111,7 +111,7 @@ public final class ExportOutput {
                     // The rename destroys the old file, so the new one must be fsynced first to survive a power cut.
                     written.force(true);
                 }
-                Files.move(partial, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+                DurableFiles.publish(partial, file);
                 return digest;
             } finally {
                 // Every export uses a new name, so the leftovers of failed ones would eventually fill the disk.

@@ -2,15 +2,13 @@ package io.ringkv.cli.transfer;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ClusterId;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -47,12 +45,8 @@ record ImportProgress(ClusterId cluster, long records, String digest) {
 
     /** Puts this into the file, durably. */
     void save(Path file) throws IOException {
-        Path fresh = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(fresh, HEADER + "\n" + cluster + "\n" + records + "\n" + digest + "\n");
-        try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
-            channel.force(true);
-        }
-        Files.move(fresh, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+        String text = HEADER + "\n" + cluster + "\n" + records + "\n" + digest + "\n";
+        DurableFiles.replace(file, text.getBytes(StandardCharsets.UTF_8));
     }
 
     private static RingKvException unusable(Path file, @Nullable Throwable cause) {

@@ -3,14 +3,13 @@ package io.ringkv.cli.watch;
 import io.ringkv.client.WatchCursor;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.text.TextEncoding;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 
 /** Keeps the cursor of a watch in a file. It is replaced atomically, so a kill leaves the old cursor or the new one. */
@@ -67,13 +66,8 @@ final class CursorFile {
         if (saved.equals(Optional.of(cursor))) {
             return;
         }
-        Path fresh = path.resolveSibling(path.getFileName() + ".new");
         try {
-            Files.writeString(fresh, cursor + "\n");
-            try (FileChannel channel = FileChannel.open(fresh, StandardOpenOption.WRITE)) {
-                channel.force(true);
-            }
-            Files.move(fresh, path, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.replace(path, (cursor + "\n").getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw RingKvException.builder(ErrorCode.DISK_FAILED)
                     .sentence("The cursor file " + path + " cannot be written")

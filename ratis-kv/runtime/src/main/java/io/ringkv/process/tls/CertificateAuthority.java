@@ -3,6 +3,7 @@ package io.ringkv.process.tls;
 import io.netty.util.NetUtil;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.tls.OwnCertificate;
 import io.ringkv.rpc.tls.PemFile;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -206,7 +206,7 @@ public final class CertificateAuthority {
             if (posix != null) {
                 posix.setPermissions(PosixFilePermissions.fromString(permissions));
             }
-            Files.move(temporary, directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.publish(temporary, directory.resolve(name));
         } finally {
             Files.deleteIfExists(temporary);
         }

@@ -1,7 +1,7 @@
 package io.ringkv.raft.snapshot;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
 import java.nio.file.Files;

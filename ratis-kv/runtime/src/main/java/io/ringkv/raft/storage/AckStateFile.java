@@ -1,6 +1,6 @@
 package io.ringkv.raft.storage;
 
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.RaftIds;
 import java.io.IOException;
 import java.io.UncheckedIOException;

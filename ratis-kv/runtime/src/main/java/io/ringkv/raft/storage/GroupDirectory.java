@@ -1,7 +1,7 @@
 package io.ringkv.raft.storage;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftIds;
 import io.ringkv.raft.RaftMember;

@@ -1,6 +1,6 @@
 package io.ringkv.raft.workaround;
 
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.storage.GroupDirectory;
 import java.io.File;
 import java.io.IOException;

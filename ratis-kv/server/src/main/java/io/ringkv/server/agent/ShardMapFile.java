@@ -2,9 +2,9 @@ package io.ringkv.server.agent;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,7 +1,7 @@
 package io.ringkv.server.dump;
 
 import io.ringkv.common.concurrent.Threads;
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;

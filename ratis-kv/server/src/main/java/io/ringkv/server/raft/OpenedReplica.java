@@ -1,7 +1,7 @@
 package io.ringkv.server.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
 import io.ringkv.raft.storage.GroupDirectory;

@@ -1,7 +1,7 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.storage.GroupDirectory;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;

@@ -1,8 +1,8 @@
 package io.ringkv.server.replica;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.storage.LostTail;
 import io.ringkv.raft.storage.LostTermAndVote;

@@ -1,6 +1,6 @@
 package io.ringkv.server.storage;
 
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardState;

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.LogCompaction;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;

@@ -4,9 +4,9 @@ import static io.ringkv.server.replica.Hosts.await;
 import static io.ringkv.server.replica.Hosts.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.Instruction;

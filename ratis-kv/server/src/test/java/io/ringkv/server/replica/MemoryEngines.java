@@ -1,13 +1,13 @@
 package io.ringkv.server.replica;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.EngineStats;

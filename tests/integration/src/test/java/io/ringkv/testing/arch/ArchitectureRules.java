@@ -39,7 +39,16 @@ final class ArchitectureRules {
 
     /** Wiring and adapters: the only places where the wall clock and real randomness enter. */
     private static final List<String> MAY_READ_WALL_CLOCK = List.of(
-            "..main..", "..raft..", "..rpc..", "client.wiring..", "cli..", "testing..", "lab..", "app..", "gateway");
+            "..main..",
+            "..raft..",
+            "..rpc..",
+            "client.wiring..",
+            "client.backup",
+            "cli..",
+            "testing..",
+            "lab..",
+            "app..",
+            "gateway");
 
     private final String root;
     private final Map<String, ArchRule> rules = new LinkedHashMap<>();

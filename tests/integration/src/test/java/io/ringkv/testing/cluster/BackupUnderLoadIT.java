@@ -5,15 +5,15 @@ import static io.ringkv.rpc.OperationType.OPERATION_TYPE_SCAN_AT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.MessageLite;
-import io.ringkv.cli.backup.BackupWriter;
-import io.ringkv.cli.backup.Manifest;
-import io.ringkv.cli.backup.Progress;
-import io.ringkv.cli.backup.Shards;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessRules;
@@ -78,7 +78,7 @@ final class BackupUnderLoadIT {
             assertThat(snapshot.lines().mapToLong(Long::parseLong).sum()).isEqualTo(ACCOUNTS * BALANCE);
 
             chainBefore = chain.get();
-            result = BackupWriter.write(new KillingLeaders(cluster), backup, TIMEOUT, new Progress(false, text -> {}));
+            result = BackupWriter.write(new KillingLeaders(cluster), backup, TIMEOUT, Progress.NONE);
             stopped = true;
             for (Future<?> caller : load) {
                 caller.get();

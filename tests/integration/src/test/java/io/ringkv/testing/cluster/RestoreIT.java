@@ -8,14 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.ringkv.cli.backup.Backup;
-import io.ringkv.cli.backup.Manifest;
-import io.ringkv.cli.backup.Progress;
-import io.ringkv.cli.backup.Restore;
-import io.ringkv.cli.backup.Shards;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.KeyValue;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Restore;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
@@ -52,8 +52,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Restores the backup that pins format 1. */
 final class RestoreIT {
-    private static final Path FORMAT_1 = SourceTree.path("client/cli/src/test/resources/backup-format-1");
-    private static final Progress SILENT = new Progress(false, text -> {});
+    private static final Path FORMAT_1 = SourceTree.path("client/library/src/test/resources/backup-format-1");
+    private static final Progress SILENT = Progress.NONE;
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
     private final Backup backup = Backup.check(FORMAT_1, SILENT);

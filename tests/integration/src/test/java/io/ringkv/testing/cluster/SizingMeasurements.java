@@ -4,7 +4,7 @@ import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;

@@ -3,11 +3,6 @@ package io.ringkv.testing.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ringkv.cli.backup.BackupWriter;
-import io.ringkv.cli.backup.Cut;
-import io.ringkv.cli.backup.Manifest;
-import io.ringkv.cli.backup.Progress;
-import io.ringkv.cli.backup.Shards;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Credentials;
@@ -27,6 +22,11 @@ import io.ringkv.client.WatchCursor;
 import io.ringkv.client.WatchEvent;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Cut;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
 import io.ringkv.client.replica.ReplicaReader;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
@@ -147,7 +147,7 @@ final class SplitIT {
                             Shards.of(cluster.client()),
                             directory.resolve("backup" + backups.size()),
                             TIMEOUT,
-                            new Progress(false, text -> {}))
+                            Progress.NONE)
                     .manifest());
         } while (!grandchild.isDone());
         assertThat(grandchild.get()).isEqualTo(4);

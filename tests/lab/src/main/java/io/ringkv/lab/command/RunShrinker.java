@@ -2,7 +2,7 @@ package io.ringkv.lab.command;
 
 import io.ringkv.cli.Console;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.lab.nemesis.ScheduleShrinker;
 import io.ringkv.lab.nemesis.ScheduleShrinker.Trial;
 import io.ringkv.lab.run.LiveCounts;

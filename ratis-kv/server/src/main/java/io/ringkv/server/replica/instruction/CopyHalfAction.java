@@ -1,11 +1,11 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.rpc.CopyHalf;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardEngines;

@@ -1,10 +1,10 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.storage.GroupDirectory;

@@ -1,7 +1,7 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.PrepareReplica;
 import io.ringkv.server.replica.ReplicaPaths;

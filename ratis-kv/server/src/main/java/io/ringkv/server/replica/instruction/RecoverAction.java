@@ -1,9 +1,9 @@
 package io.ringkv.server.replica.instruction;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
-import io.ringkv.file.DurableFiles;
 import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.RecoverReplica;

@@ -2,8 +2,8 @@ package io.ringkv.server.replica.ledger;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
-import io.ringkv.file.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

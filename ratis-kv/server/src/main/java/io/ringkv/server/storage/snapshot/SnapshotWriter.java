@@ -1,6 +1,6 @@
 package io.ringkv.server.storage.snapshot;
 
-import io.ringkv.file.DurableFiles;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.shard.ClientSession;

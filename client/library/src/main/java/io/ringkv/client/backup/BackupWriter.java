@@ -1,7 +1,8 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
@@ -101,9 +102,9 @@ public final class BackupWriter {
             Path temporary = directory.resolve(Manifest.FILE + ".new");
             writeSmall(temporary, manifest.encode());
             // The manifest must not become durable before the names of the files that it lists.
-            BackupFiles.forceDirectory(directory);
+            DurableFiles.forceDirectory(directory);
             created.add(Files.move(temporary, directory.resolve(Manifest.FILE), StandardCopyOption.ATOMIC_MOVE));
-            BackupFiles.forceDirectory(directory);
+            DurableFiles.forceDirectory(directory);
             return new Result(manifest, cut.pausedMillis(), leasedKeys.get());
         } catch (IOException e) {
             throw BackupFiles.unwritable(directory, e);

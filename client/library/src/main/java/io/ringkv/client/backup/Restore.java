@@ -1,4 +1,4 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_END_RESTORE;
 import static io.ringkv.rpc.OperationType.OPERATION_TYPE_LOAD;

@@ -1,14 +1,12 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
-import static io.ringkv.cli.backup.FakeShards.entry;
+import static io.ringkv.client.backup.FakeShards.entry;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
-import io.ringkv.cli.CommandRun;
-import io.ringkv.cli.MemoryClient;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -34,8 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class BackupFormatTest {
-    private static final Path FORMAT_1 = SourceTree.path("client/cli/src/test/resources/backup-format-1");
-    private static final Progress SILENT = new Progress(false, text -> {});
+    private static final Path FORMAT_1 = SourceTree.path("client/library/src/test/resources/backup-format-1");
+    private static final Progress SILENT = Progress.NONE;
 
     /** The records of {@link #FORMAT_1}. */
     private static final List<Entry> RECORDS = List.of(
@@ -66,24 +64,6 @@ final class BackupFormatTest {
         assertThat(backup.manifest().id())
                 .isEqualTo("57b56b2675c0a81eae50b2270ce6183f80087d616f5777ea68931f18a99bdfaa");
         assertThat(backup.manifest().restoreRevision()).isEqualTo(1001 + (1L << 40));
-    }
-
-    @Test
-    void aRestoreWithAuthenticationNeedsMoreThanTheCa() {
-        AccessRules.Builder rules = AccessRules.newBuilder().setEnabled(true);
-        rules.addUsersBuilder().setName("root");
-        cluster.installUsers(rules.build(), Duration.ZERO);
-        write(directory);
-
-        CommandRun run = CommandRun.of(
-                new MemoryClient(),
-                "cluster",
-                "bootstrap",
-                "--managers=127.0.0.1:1",
-                "--restore=" + directory,
-                "--tls-ca=" + directory.resolve("absent.crt"));
-
-        assertThat(run.err()).contains("UNAUTHENTICATED", "nothing was created");
     }
 
     @Test

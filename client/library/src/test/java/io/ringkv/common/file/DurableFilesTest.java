@@ -1,4 +1,4 @@
-package io.ringkv.file;
+package io.ringkv.common.file;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,8 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.time.Backoff;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
 import java.time.Duration;
@@ -68,7 +69,8 @@ final class Waits {
     static <T> T retrying(Duration timeout, Predicate<RingKvException> isTemporary, Supplier<T> attempt) {
         NanoClock clock = NanoClock.system();
         Deadline deadline = Deadline.after(clock, timeout);
-        for (long backoff = 50; ; backoff = Math.min(2 * backoff, MAX_BACKOFF_MILLIS)) {
+        Backoff backoff = new Backoff(50, MAX_BACKOFF_MILLIS);
+        while (true) {
             try {
                 return attempt.get();
             } catch (RingKvException e) {
@@ -76,7 +78,8 @@ final class Waits {
                     throw e;
                 }
             }
-            sleep(ThreadLocalRandom.current().nextLong(backoff / 2, backoff));
+            long millis = backoff.failed();
+            sleep(ThreadLocalRandom.current().nextLong(millis / 2, millis));
         }
     }
 

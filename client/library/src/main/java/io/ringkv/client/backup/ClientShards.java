@@ -1,4 +1,4 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.client.RingKvClient;

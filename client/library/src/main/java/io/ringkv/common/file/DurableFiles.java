@@ -1,4 +1,4 @@
-package io.ringkv.file;
+package io.ringkv.common.file;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -1,8 +1,6 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.ringkv.cli.Console;
-import io.ringkv.cli.output.Sizes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.AccessRules;
@@ -10,9 +8,7 @@ import io.ringkv.rpc.Entry;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.function.ObjIntConsumer;
-import org.jspecify.annotations.Nullable;
 
 /** A backup directory whose files were all found complete and intact. Thread-safe. */
 public final class Backup {
@@ -93,25 +89,5 @@ public final class Backup {
 
     private Path fileOf(Manifest.Shard shard) {
         return directory.resolve(Manifest.Shard.fileName(shard.id()));
-    }
-
-    /** The JSON fields that describe a backup. */
-    public static Map<String, @Nullable Object> describe(Manifest manifest) {
-        Map<String, @Nullable Object> document = Console.document();
-        document.put("backup", manifest.id());
-        document.put("cluster", manifest.cluster().toString());
-        document.put("createdAt", manifest.created().toString());
-        document.put("shards", manifest.shards().size());
-        document.put("records", manifest.digest().records());
-        document.put("bytes", manifest.fileBytes());
-        document.put("digest", manifest.digest().hex());
-        document.put("users", !manifest.usersChecksum().isEmpty());
-        return document;
-    }
-
-    /** For example {@code 1 000 records (1.5 MiB), digest 12ab...}. */
-    public static String summarize(Manifest manifest) {
-        return Sizes.count(manifest.digest().records()) + " records (" + Sizes.bytes(manifest.fileBytes())
-                + "), digest " + manifest.digest().hex();
     }
 }

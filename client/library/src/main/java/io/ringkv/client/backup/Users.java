@@ -1,4 +1,4 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;

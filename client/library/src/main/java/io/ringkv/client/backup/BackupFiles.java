@@ -1,8 +1,9 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -28,7 +29,7 @@ final class BackupFiles {
         if (parent != null && !Files.isDirectory(directory)) {
             createDirectories(parent);
             Files.createDirectories(directory, permissions(directory, "rwx------"));
-            forceDirectory(parent);
+            DurableFiles.forceDirectory(parent);
         }
     }
 
@@ -47,12 +48,6 @@ final class BackupFiles {
     static void write(FileChannel channel, ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             channel.write(bytes);
-        }
-    }
-
-    static void forceDirectory(Path directory) throws IOException {
-        try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-            channel.force(true);
         }
     }
 

@@ -1,4 +1,4 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

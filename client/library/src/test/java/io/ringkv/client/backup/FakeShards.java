@@ -1,4 +1,4 @@
-package io.ringkv.cli.backup;
+package io.ringkv.client.backup;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
@@ -38,7 +38,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiFunction;
 
 /** A model of the shards' side of a cut, over data that does not change. Thread-safe. */
-final class FakeShards implements Shards {
+public final class FakeShards implements Shards {
     static final long SHARD_TIME_MILLIS = 50_000;
     private static final int PAGE_ENTRIES = 7;
 
@@ -68,7 +68,7 @@ final class FakeShards implements Shards {
     volatile ShardMap published;
     volatile ShardMap actual;
 
-    FakeShards(int count) {
+    public FakeShards(int count) {
         for (int i = 0; i < count; i++) {
             shards.add(new Shard());
         }

@@ -1,10 +1,11 @@
 package io.ringkv.cli.backup;
 
 import io.ringkv.cli.output.ProgressLine;
+import io.ringkv.client.backup.Progress;
 import java.util.function.Consumer;
 
 /** Shows the progress of one step after another. Thread-safe. */
-public final class Progress implements AutoCloseable {
+public final class ConsoleProgress implements Progress, AutoCloseable {
     private final boolean terminal;
     private final Consumer<String> print;
     private ProgressLine line;
@@ -12,21 +13,22 @@ public final class Progress implements AutoCloseable {
     private long bytes;
 
     /** Creates one whose {@code print} must print text verbatim. */
-    public Progress(boolean terminal, Consumer<String> print) {
+    public ConsoleProgress(boolean terminal, Consumer<String> print) {
         this.terminal = terminal;
         this.print = print;
         this.line = new ProgressLine(terminal, print);
     }
 
-    /** @param totalBytes 0 if unknown */
-    synchronized void begin(String verb, long totalBytes) {
+    @Override
+    public synchronized void begin(String verb, long totalBytes) {
         line.end();
         line = new ProgressLine(verb, totalBytes, terminal, System.nanoTime(), print);
         records = 0;
         bytes = 0;
     }
 
-    synchronized void add(long moreRecords, long moreBytes) {
+    @Override
+    public synchronized void add(long moreRecords, long moreBytes) {
         records += moreRecords;
         bytes += moreBytes;
         line.update(records, bytes, System.nanoTime());

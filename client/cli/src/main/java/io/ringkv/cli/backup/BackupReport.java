@@ -1,0 +1,33 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.cli.Console;
+import io.ringkv.cli.output.Sizes;
+import io.ringkv.client.backup.Manifest;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Describes a backup in the output of commands. */
+public final class BackupReport {
+
+    private BackupReport() {}
+
+    /** The JSON fields that describe a backup. */
+    public static Map<String, @Nullable Object> describe(Manifest manifest) {
+        Map<String, @Nullable Object> document = Console.document();
+        document.put("backup", manifest.id());
+        document.put("cluster", manifest.cluster().toString());
+        document.put("createdAt", manifest.created().toString());
+        document.put("shards", manifest.shards().size());
+        document.put("records", manifest.digest().records());
+        document.put("bytes", manifest.fileBytes());
+        document.put("digest", manifest.digest().hex());
+        document.put("users", !manifest.usersChecksum().isEmpty());
+        return document;
+    }
+
+    /** For example {@code 1 000 records (1.5 MiB), digest 12ab...}. */
+    public static String summarize(Manifest manifest) {
+        return Sizes.count(manifest.digest().records()) + " records (" + Sizes.bytes(manifest.fileBytes())
+                + "), digest " + manifest.digest().hex();
+    }
+}

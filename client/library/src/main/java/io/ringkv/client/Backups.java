@@ -1,0 +1,63 @@
+package io.ringkv.client;
+
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+
+/** Takes and checks backups, as {@code ringkv backup} does. The methods block. Thread-safe. */
+public final class Backups {
+
+    /**
+     * Describes a complete backup.
+     *
+     * @param id identifies the backup
+     * @param records the number of keys
+     * @param bytes the size of the data files
+     * @param digest the digest of all records, in hexadecimal
+     */
+    public record Summary(String id, Instant created, long records, long bytes, String digest) {}
+
+    private Backups() {}
+
+    /**
+     * Writes one consistent state of the whole cluster to a directory. Writes pause briefly at the start. Keys that are
+     * attached to a lease are left out. After a failure, the files that were written are removed.
+     *
+     * @param directory must be empty or absent
+     * @param timeout of taking the cut, and of each request; not of the whole backup
+     * @throws RingKvException if no backup was made
+     */
+    public static Summary create(RingKvClient client, Path directory, Duration timeout) {
+        if (timeout.isNegative() || timeout.isZero()) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The timeout must be positive, but is " + timeout);
+        }
+        return summary(BackupWriter.write(Shards.of(client), directory, timeout, Progress.NONE)
+                .manifest());
+    }
+
+    /**
+     * Reads every file of a backup and compares it with the manifest.
+     *
+     * @throws RingKvException {@code BACKUP_INCOMPLETE}, {@code BACKUP_DAMAGED} or {@code
+     *     BACKUP_UNSUPPORTED}, which names the file
+     */
+    public static Summary check(Path directory) {
+        return summary(Backup.check(directory, Progress.NONE).manifest());
+    }
+
+    private static Summary summary(Manifest manifest) {
+        return new Summary(
+                manifest.id(),
+                manifest.created(),
+                manifest.digest().records(),
+                manifest.fileBytes(),
+                manifest.digest().hex());
+    }
+}
