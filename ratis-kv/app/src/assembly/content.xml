@@ -51,6 +51,7 @@
       <!-- Users of the test kit bring their own test framework, and annotations are needed only to compile. -->
       <excludes>
         <exclude>com.google.android:annotations</exclude>
+        <exclude>io.ringkv:ringkv-lab</exclude>
         <exclude>org.apiguardian:*</exclude>
         <exclude>org.bouncycastle:*</exclude>
         <exclude>org.jetbrains:annotations</exclude>
@@ -64,6 +65,14 @@
       <useProjectArtifact>false</useProjectArtifact>
       <includes>
         <include>org.bouncycastle:*</include>
+      </includes>
+    </dependencySet>
+    <dependencySet>
+      <!-- The lab has deliberate defects, which must not be on a server's class path. -->
+      <outputDirectory>lib/lab</outputDirectory>
+      <useProjectArtifact>false</useProjectArtifact>
+      <includes>
+        <include>io.ringkv:ringkv-lab</include>
       </includes>
     </dependencySet>
   </dependencySets>

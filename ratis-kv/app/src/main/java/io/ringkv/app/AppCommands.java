@@ -40,14 +40,22 @@ public final class AppCommands implements CommandProvider {
                 LazyCommand.group(
                         "lab",
                         "Test the store's guarantees under load and injected faults.",
-                        () -> List.of(
-                                new LabRunCommand(),
-                                new LabReplayCommand(),
-                                new LabReportCommand(),
-                                new LabListCommand(),
-                                new LabShrinkCommand(),
-                                new LabCheckCommand(),
-                                new LabSabotagesCommand(),
-                                ProcessCommand.withSettingFlags(new LabServerCommand()))));
+                        AppCommands::labCommands));
+    }
+
+    /** The launcher adds {@code lib/lab} to the class path only for commands that can run or describe the lab. */
+    private static List<Object> labCommands() {
+        if (AppCommands.class.getResource("/io/ringkv/lab/command/LabRunCommand.class") == null) {
+            return List.of();
+        }
+        return List.of(
+                new LabRunCommand(),
+                new LabReplayCommand(),
+                new LabReportCommand(),
+                new LabListCommand(),
+                new LabShrinkCommand(),
+                new LabCheckCommand(),
+                new LabSabotagesCommand(),
+                ProcessCommand.withSettingFlags(new LabServerCommand()));
     }
 }

@@ -20,6 +20,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The archive that users download: complete, and its launcher works wherever it is called from. */
 @Tag("system")
@@ -104,6 +106,27 @@ final class DistributionIT {
         assertThat(libraries).as("Bouncy Castle is only in lib/tls").noneMatch(name -> name.startsWith("bc"));
         assertThat(HOME.resolve("conf/logback.xml")).exists();
         assertThat(HOME.resolve("LICENSE")).exists();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "server --help, false",
+        "servers --help, false",
+        "manager --help, false",
+        "backup verify --help, false",
+        "lab server --help, true",
+        "help lab run, true",
+        "completion bash, true"
+    })
+    void putsTheLabOnTheClassPathOnlyWhereItIsUsed(String command, boolean hasLab) throws Exception {
+        String[] words = Stream.concat(Stream.of(LAUNCHER.toString()), Stream.of(command.split(" ")))
+                .toArray(String[]::new);
+
+        Finished finished = run(Map.of("RINGKV_JAVA_OPTS", "-XshowSettings:properties"), words);
+
+        assertThat(finished.exitCode()).as(finished.err()).isZero();
+        assertThat(finished.err()).contains("/ringkv-server-");
+        assertThat(finished.err().contains("/ringkv-lab-")).isEqualTo(hasLab);
     }
 
     @Test
