@@ -10,7 +10,7 @@
 # Environment: RINGKV_DATA
 #data: data/server
 
-# Human-readable name, such as s1, unique in the cluster. If empty, the manager chooses one.
+# Human-readable name, such as s1 or m1, unique in the cluster. If empty, the managers choose one.
 # Value: up to 63 letters, digits, dots, dashes and underscores
 # Environment: RINGKV_LABEL
 #label: ""
@@ -25,12 +25,12 @@
 # Environment: RINGKV_LISTEN_HOST
 #listen-host: 127.0.0.1
 
-# Host at which clients and other servers reach this server. If empty, listen-host is used.
+# Host at which clients, servers and managers reach this process. If empty, listen-host is used.
 # Value: text
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""
 
-# First of four ports: +0 for clients, +1 for other servers, +2 for Raft, +3 for HTTP. With 0, free
+# First of four ports: +0 for clients, +1 for other members, +2 for Raft, +3 for HTTP. With 0, free
 # ports are chosen and written to run.json.
 # Value: a whole number, 0 to 65532
 # Environment: RINGKV_BASE_PORT
@@ -61,9 +61,9 @@
 
 # ---- disk ----
 
-# Minimum free disk space for opening a replica.
-# Too small: the disk fills up while a replica is rebuilt
-# Too large: replicas stay closed although there is enough space
+# Minimum free disk space for opening a server's replica or a manager's log.
+# Too small: the disk fills up after it is opened
+# Too large: it stays closed although there is enough space
 # Value: a size such as 64KiB or 4MiB, 0B to 1TiB
 # Environment: RINGKV_DISK_FREE_SPACE_MIN
 #disk.free-space-min: 64MiB
@@ -344,8 +344,8 @@
 # ---- general ----
 
 # Maximum time for transferring leadership during a graceful shutdown.
-# Too small: clients notice the shutdown
-# Too large: the shutdown is slow when no other replica can lead
+# Too small: requests wait for an election
+# Too large: the shutdown is slow when no other member can lead
 # Value: a duration such as 300ms or 5s, 0s to 5m
 # Environment: RINGKV_STOP_TIMEOUT
 #stop-timeout: 5s

@@ -2,6 +2,7 @@ package io.ringkv.process;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
@@ -58,9 +59,65 @@ public final class ProcessSettings {
                     + " file is missing, a host crash is assumed. A file that stays the same across a host crash"
                     + " is unsafe.");
 
+    /** Host under which others reach the process. */
+    public static final Setting<String> ADVERTISE_HOST = Setting.of(
+            "advertise-host",
+            SettingTypes.text(),
+            "",
+            "Host at which clients, servers and managers reach this process. If empty, listen-host is used.");
+
+    /** Name of the process. */
+    public static final Setting<String> LABEL = Setting.of(
+            "label",
+            SettingTypes.name(),
+            "",
+            "Human-readable name, such as s1 or m1, unique in the cluster. If empty, the managers choose one.");
+
+    /** Free space that opening a Raft log requires. */
+    public static final Setting<ByteSize> FREE_SPACE_MIN = Setting.of(
+                    "disk.free-space-min",
+                    SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
+                    ByteSize.ofMebibytes(64),
+                    "Minimum free disk space for opening a server's replica or a manager's log.")
+            .withEffects("the disk fills up after it is opened", "it stays closed although there is enough space");
+
     private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::", "0:0:0:0:0:0:0:0");
 
     private ProcessSettings() {}
+
+    /** The data directory of a {@code server} or {@code manager}. */
+    public static Setting<Path> data(String kind) {
+        return Setting.of(
+                "data",
+                SettingTypes.path(),
+                Path.of("data", kind),
+                "Data directory of this " + kind + "; created if missing. Only one process can use it at a time.");
+    }
+
+    /** The first port of a process. */
+    public static Setting<Integer> basePort(int defaultPort, int max) {
+        return Setting.of(
+                "base-port",
+                SettingTypes.integer(0, max),
+                defaultPort,
+                "First of four ports: +0 for clients, +1 for other members, +2 for Raft, +3 for HTTP. With 0,"
+                        + " free ports are chosen and written to run.json.");
+    }
+
+    /** The limit for a graceful shutdown. */
+    public static Setting<Duration> stopTimeout(Duration defaultTimeout, Duration min) {
+        return Setting.of(
+                        "stop-timeout",
+                        SettingTypes.duration(min, Duration.ofMinutes(5)),
+                        defaultTimeout,
+                        "Maximum time for transferring leadership during a graceful shutdown.")
+                .withEffects("requests wait for an election", "the shutdown is slow when no other member can lead");
+    }
+
+    /** The configured advertised host, or else the listen host. */
+    public static String advertiseHost(Config config) {
+        return config.get(config.get(ADVERTISE_HOST).isEmpty() ? LISTEN_HOST : ADVERTISE_HOST);
+    }
 
     /** Whether only this machine can reach the host. */
     public static boolean isLoopback(String host) {

@@ -2,6 +2,7 @@ package io.ringkv.manager.main;
 
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.GatewayConfig;
+import io.ringkv.gateway.process.ProcessConfig;
 import io.ringkv.manager.control.OperationSettings;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.membership.roster.RosterLimits;
@@ -55,7 +56,8 @@ public record ManagerConfig(
         Supplier<EventLoops> eventLoops,
         GatewayConfig gateway,
         TlsConfig tls,
-        long stopTimeoutMillis) {
+        long stopTimeoutMillis)
+        implements ProcessConfig {
 
     private static final LivenessLimits DEFAULT_LIVENESS = new LivenessLimits(500, 3_000, 60_000);
 

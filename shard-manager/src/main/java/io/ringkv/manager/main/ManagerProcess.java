@@ -1,6 +1,5 @@
 package io.ringkv.manager.main;
 
-import io.grpc.netty.NettyServerBuilder;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
@@ -12,9 +11,8 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
-import io.ringkv.gateway.Health;
-import io.ringkv.gateway.console.MetricsRoute;
-import io.ringkv.gateway.console.WebConsole;
+import io.ringkv.gateway.process.ProcessRuntime;
+import io.ringkv.gateway.process.ProcessRuntime.Role;
 import io.ringkv.manager.bootstrap.Bootstrap;
 import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
@@ -47,15 +45,11 @@ import io.ringkv.process.DirectoryWatch;
 import io.ringkv.process.LossReports;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
-import io.ringkv.process.ProcessSettings;
-import io.ringkv.process.RunFile;
-import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.address.ManagerAddressBook;
 import io.ringkv.process.address.ManagerDiscovery;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
-import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
@@ -73,7 +67,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,13 +90,11 @@ public final class ManagerProcess implements AutoCloseable {
     private final ManagerConfig config;
     private final ManagerSelfDescription selfDescription;
     private final CloseStack closing;
-    private final ShardMapPublisher maps = new ShardMapPublisher();
-    private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
+    private final ShardMapPublisher maps;
     private final CompletableFuture<Void> created = new CompletableFuture<>();
     private final CompletableFuture<Void> gone = new CompletableFuture<>();
     private final DataDirectory<ManagerIdentity> directory;
     private final LossReports losses;
-    private final AccessControl access;
     private final ScheduledExecutorService diskThread = Threads.timer("manager-disk");
     private final EventLoops loops;
     private final ManagerRaft raft;
@@ -111,11 +102,9 @@ public final class ManagerProcess implements AutoCloseable {
     private final MemberControl members;
     private final ChannelCache channels;
     private final ScheduledExecutorService controlThread;
-    private final ProcessMetrics metrics = new ProcessMetrics();
     private final ManagerAddressBook book = new ManagerAddressBook();
-    private final Health health = new Health();
     private final Gateway gateway;
-    private final ProcessTls tls;
+    private final ProcessRuntime<ManagerIdentity> runtime;
     private final boolean hasMoved;
     private volatile boolean stopsCleanly;
     private volatile @Nullable ManagerRecord address;
@@ -124,15 +113,11 @@ public final class ManagerProcess implements AutoCloseable {
             throws IOException {
         this.config = config;
         this.closing = closing;
-        this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
-        SecureRandom random = new SecureRandom();
-        this.directory = closing.add(DataDirectory.open(
-                config.dataDirectory(),
-                new ManagerIdentityFormat(),
-                () -> ManagerIdentity.fresh(newManagerId(random))));
-        Quarantine.begin(directory, directory.resolve(LOG_DIRECTORY), () -> newManagerId(random));
+        this.runtime = new ProcessRuntime<>(Role.MANAGER, config, this::openDirectory, clock, wallClock, closing);
+        this.directory = runtime.directory();
+        this.maps = runtime.maps();
+        this.loops = runtime.loops();
         this.losses = LossReports.open(directory.path());
-        this.access = closing.add(new AccessControl(directory, false, clock, wallClock));
         this.selfDescription = new ManagerSelfDescription(directory, config.label(), this::self, losses, clock);
         ManagerRecord known = directory.identity().record();
         if (directory.identity().bootstrapRecord() != null) {
@@ -140,21 +125,14 @@ public final class ManagerProcess implements AutoCloseable {
         }
         ProcessAddresses former = known == null ? null : AdvertisedAddresses.read(directory.path(), known);
         Ports ports = config.ports().keeping(config.advertiseHost(), former);
-        this.hasMoved = former != null && !ports.on(config.advertiseHost()).equals(former);
-        if (known == null || hasMoved) {
-            ProcessSettings.checkReachableFrom(config.join(), "manager", config.advertiseHost());
-        }
+        String who = "Manager " + (known == null ? config.label() : known.label());
+        this.hasMoved = runtime.checkAddress(
+                ports, former, who, directory.identity().id().value());
         RunMarker marker = RunMarker.look(directory.path(), config.bootIds().bootId());
-        this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
-        if (hasMoved && former != null && known != null) {
-            FormerAddress.checkVacated(
-                    former.client(), "Manager " + known.label(), known.id().value(), loops);
-        }
         this.raft = ManagerRaft.start(directory.identity().id(), ratis(ports.raft()), clock, new Events());
         closing.add(() -> closeLog(marker));
         // Closed after the control thread has ended, because its periodic tasks open connections.
-        this.channels =
-                closing.add(new ChannelCache(loops.withAuthorization(access::memberAuthorization), CHANNELS_MAX));
+        this.channels = runtime.memberChannels(CHANNELS_MAX);
         this.controlThread = Threads.timer("manager-control");
         closing.add(() -> Threads.end(controlThread));
         this.control = new ManagerControl(
@@ -207,10 +185,9 @@ public final class ManagerProcess implements AutoCloseable {
      */
     public static ManagerProcess start(ManagerConfig config, NanoClock clock, InstantSource wallClock) {
         ManagerFormatCheck.run(config.dataDirectory());
-        CloseStack closing = new CloseStack();
-        try {
+        return ProcessRuntime.start(Role.MANAGER, closing -> {
             ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);
-            process.health.setRunning(true);
+            process.runtime.health().setRunning(true);
             ManagerRecord self = process.self();
             LOG.info(
                     "event=manager-started manager={} client={} peer={} raft={} data={}",
@@ -220,13 +197,17 @@ public final class ManagerProcess implements AutoCloseable {
                     self.raftAddress(),
                     process.directory.path());
             return process;
-        } catch (IOException e) {
-            closing.close();
-            throw new RingKvException(ErrorCode.DATA_DIRECTORY_UNREADABLE, "The manager could not start", e);
-        } catch (RuntimeException e) {
-            closing.close();
-            throw e;
-        }
+        });
+    }
+
+    private DataDirectory<ManagerIdentity> openDirectory(CloseStack stack) throws IOException {
+        SecureRandom random = new SecureRandom();
+        DataDirectory<ManagerIdentity> opened = stack.add(DataDirectory.open(
+                config.dataDirectory(),
+                new ManagerIdentityFormat(),
+                () -> ManagerIdentity.fresh(newManagerId(random))));
+        Quarantine.begin(opened, opened.resolve(LOG_DIRECTORY), () -> newManagerId(random));
+        return opened;
     }
 
     private static ManagerId newManagerId(SecureRandom random) {
@@ -248,8 +229,8 @@ public final class ManagerProcess implements AutoCloseable {
      */
     private void watchForRestores(Membership membership) throws IOException {
         closing.add(() -> Threads.end(diskThread));
-        Threads.repeat(diskThread, access::store, STORE_RULES_MILLIS);
-        new DirectoryWatch(directory.path()).start(diskThread, failure::complete);
+        Threads.repeat(diskThread, access()::store, STORE_RULES_MILLIS);
+        new DirectoryWatch(directory.path()).start(diskThread, failure()::complete);
         var unused = raft.conflict()
                 .thenAcceptAsync(
                         conflict -> {
@@ -261,7 +242,7 @@ public final class ManagerProcess implements AutoCloseable {
                                 membership.isGone();
                                 gone.complete(null);
                             } catch (RingKvException e) {
-                                failure.complete(e);
+                                failure().complete(e);
                             }
                         },
                         diskThread);
@@ -272,7 +253,7 @@ public final class ManagerProcess implements AutoCloseable {
                         directory.resolve(LOG_DIRECTORY), directory.resolve("removed"), config.listenHost(), port)
                 .withElectionTimeoutMillis(config.electionTimeoutMinMillis(), config.electionTimeoutMaxMillis())
                 .withFreeSpaceMinBytes(config.freeSpaceMinBytes())
-                .withTls(tls.raft());
+                .withTls(runtime.tls().raft());
     }
 
     private void openPorts(Ports ports, Membership membership) {
@@ -295,14 +276,14 @@ public final class ManagerProcess implements AutoCloseable {
                 () -> new GroupId(UUID.randomUUID()),
                 channels,
                 worker);
-        Listener peer = listen("peer", ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES, tls::securePeerPort);
-        Listener client = listen("client", ports.client(), Limits.MAX_FRAME_BYTES, tls::secureClientPort);
+        Listener peer = runtime.listenForPeers(ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES, loops);
+        Listener client = runtime.listenForClients(ports.client(), Limits.MAX_FRAME_BYTES);
         address = new ManagerRecord(
                 directory.identity().id(),
                 config.label().isEmpty() ? "m" : config.label(),
-                advertised(client.port()),
-                advertised(peer.port()),
-                advertised(raft.port()));
+                runtime.advertised(client.port()),
+                runtime.advertised(peer.port()),
+                runtime.advertised(raft.port()));
         ExecutorService answers = new ThreadPoolExecutor(
                 0,
                 1,
@@ -322,13 +303,13 @@ public final class ManagerProcess implements AutoCloseable {
         peer.serve(new CoordinationService(
                         control, members, new JoinPreparation(membership, addresses::write, worker), rules)
                 .bindService());
-        client.serve(access.guard(
-                cluster.bindService(),
-                health.bindService(loops),
-                new ManagerService(bootstrap).bindService(),
-                new LossService(losses, diskThread).bindService(),
-                discover(membership, addresses, worker).bindService(),
-                new AdminService(control, members, rules, answers, channels).bindService()));
+        client.serve(access().guard(
+                        cluster.bindService(),
+                        runtime.health().bindService(loops),
+                        new ManagerService(bootstrap).bindService(),
+                        new LossService(losses, diskThread).bindService(),
+                        discover(membership, addresses, worker).bindService(),
+                        new AdminService(control, members, rules, answers, channels).bindService()));
         attend(membership, addresses, worker, client.port());
     }
 
@@ -344,7 +325,7 @@ public final class ManagerProcess implements AutoCloseable {
                         book,
                         addresses,
                         worker,
-                        failure::complete,
+                        failure()::complete,
                         membership::supersede),
                 hasMoved);
         ManagerDiscovery discovery =
@@ -361,14 +342,18 @@ public final class ManagerProcess implements AutoCloseable {
                         membership,
                         addresses,
                         maps,
-                        access,
+                        access(),
                         worker,
                         selfDescription::record,
                         // A manager that was replaced still has the addresses from before its identity was reset.
                         !config.join().isEmpty() || !addresses.all().isEmpty(),
                         gone,
-                        failure)
-                .begin(config.join(), HostPort.parse(advertised(clientPort)), new MemberCalls(channels), controlThread);
+                        failure())
+                .begin(
+                        config.join(),
+                        HostPort.parse(runtime.advertised(clientPort)),
+                        new MemberCalls(channels),
+                        controlThread);
         if (directory.identity().cluster() == null) {
             // The initial placement waits until every manager has reported its feature level.
             var unused = created.thenRunAsync(sender::tick, controlThread);
@@ -376,46 +361,28 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     private Gateway openGateway() throws IOException {
-        Gateway.Owner owner = new Gateway.Owner(
-                config.listenHost(),
-                HostPort.parse(self().clientAddress()),
-                config.ports().client() == 0,
-                Runtime.getRuntime().maxMemory(),
-                loops,
-                maps,
-                health,
-                tls);
-        health.addLiveness("no-fatal-error", () -> !failure.isDone());
         // A standby is no member of the group, so it knows no leader.
-        health.addReadiness(
-                "leader",
-                () -> leadership().leader() != null
-                        || maps.current()
-                                .filter(map -> map.manager(self().id()) == null)
-                                .isPresent());
-        Gateway opened = closing.add(new Gateway(config.gateway(), owner, access));
-        ManagerMetrics.bind(metrics.registry(), raft);
-        closing.add(metrics).addSource(this::sample);
-        MetricsRoute.add(opened.routes(), metrics);
-        WebConsole.add(opened.routes(), opened.memberChannels(), () -> self().label());
+        runtime.health()
+                .addReadiness(
+                        "leader",
+                        () -> leadership().leader() != null
+                                || maps.current()
+                                        .filter(map -> map.manager(self().id()) == null)
+                                        .isPresent());
+        ManagerMetrics.bind(metrics().registry(), raft);
+        metrics().addSource(this::sample);
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
         BootstrapRecord first = directory.identity().bootstrapRecord();
         if (first != null) {
             first.managers().forEach(manager -> neighbours.add(manager.clientAddress()));
         }
-        opened.open(neighbours);
-        closing.add(RunFile.write(
-                directory.path(), "manager", self().id().toString(), ProcessAddresses.of(self()), opened.addresses()));
-        return opened;
-    }
-
-    private String advertised(int port) {
-        return new HostPort(config.advertiseHost(), port).toString();
-    }
-
-    private Listener listen(String portName, int port, int messageBytesMax, Consumer<NettyServerBuilder> secure) {
-        return closing.add(Listener.listen(portName, config.listenHost(), port, messageBytesMax, loops, secure));
+        return runtime.openGateway(
+                self().id().toString(),
+                () -> self().label(),
+                ProcessAddresses.of(self()),
+                Runtime.getRuntime().maxMemory(),
+                neighbours);
     }
 
     /** This manager as others reach it; its label is a placeholder until the cluster exists, unless one is configured. */
@@ -434,11 +401,12 @@ public final class ManagerProcess implements AutoCloseable {
     }
 
     private ProcessIdentity identity() {
-        return selfDescription.identity().toBuilder().setTls(tls.status()).build();
+        return selfDescription.identity().toBuilder()
+                .setTls(runtime.tls().status())
+                .build();
     }
 
     private void sample(Samples samples) {
-        tls.sample(samples);
         ProcessIdentity own = selfDescription.identity();
         samples.process(
                 "manager", self().label(), own.getDiskFreeBytes(), own.getDiskTotalBytes(), own.getLossesCount());
@@ -450,12 +418,12 @@ public final class ManagerProcess implements AutoCloseable {
 
     /** The access rules that it enforces. */
     public AccessControl access() {
-        return access;
+        return runtime.access();
     }
 
     /** Its metrics. */
     public ProcessMetrics metrics() {
-        return metrics;
+        return runtime.metrics();
     }
 
     /** The state of the cluster as far as this manager has applied its log. */
@@ -475,7 +443,7 @@ public final class ManagerProcess implements AutoCloseable {
 
     /** Completes with the reason if this manager can no longer do its part; the process should then end. */
     public CompletableFuture<RingKvException> failure() {
-        return failure;
+        return runtime.failure();
     }
 
     /**
@@ -489,7 +457,7 @@ public final class ManagerProcess implements AutoCloseable {
     /** Stops gracefully: first transfers leadership to another member, with a timeout. */
     @Override
     public void close() {
-        health.setRunning(false);
+        runtime.health().setRunning(false);
         raft.handLeadershipAway(config.stopTimeoutMillis());
         stopsCleanly = true;
         closeNow();
@@ -509,8 +477,8 @@ public final class ManagerProcess implements AutoCloseable {
             if (raft.state().exists()) {
                 created.complete(null);
             }
-            if (access.enforce(raft.state().access())) {
-                access.confirm();
+            if (access().enforce(raft.state().access())) {
+                access().confirm();
             }
             control.logChanged();
         }
@@ -522,7 +490,7 @@ public final class ManagerProcess implements AutoCloseable {
 
         @Override
         public void failed(RingKvException reason) {
-            if (!directory.identity().isGone() && failure.complete(reason)) {
+            if (!directory.identity().isGone() && failure().complete(reason)) {
                 LOG.error("event=manager-failed reason=\"{}\"", reason.getMessage());
             }
         }

@@ -9,7 +9,6 @@ import io.ringkv.manager.placement.OperationLimits;
 import io.ringkv.process.BootIdSource;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
-import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
@@ -24,17 +23,7 @@ import java.util.List;
 /** The settings of a manager. {@code conf/manager.yaml} and {@code --help} are generated from these definitions. */
 public final class ManagerSettings {
 
-    static final Setting<Path> DATA = Setting.of(
-            "data",
-            SettingTypes.path(),
-            Path.of("data/manager"),
-            "Data directory of this manager; created if missing. Only one process can use it at a" + " time.");
-
-    static final Setting<String> LABEL = Setting.of(
-            "label",
-            SettingTypes.name(),
-            "",
-            "Human-readable name, such as m1. If empty, one is chosen when the cluster is created.");
+    static final Setting<Path> DATA = ProcessSettings.data("manager");
 
     static final Setting<List<String>> JOIN = Setting.of(
             "join",
@@ -45,20 +34,7 @@ public final class ManagerSettings {
                     + " empty, the manager waits for cluster bootstrap. A member uses these addresses to find"
                     + " managers that have moved.");
 
-    static final Setting<String> LISTEN_HOST = ProcessSettings.LISTEN_HOST;
-
-    static final Setting<String> ADVERTISE_HOST = Setting.of(
-            "advertise-host",
-            SettingTypes.text(),
-            "",
-            "Host at which servers, clients and other managers reach this manager. If empty, listen-host is used.");
-
-    static final Setting<Integer> BASE_PORT = Setting.of(
-            "base-port",
-            SettingTypes.integer(0, 65_533),
-            8_400,
-            "First of four ports: +0 for clients and operators, +1 for servers, +2 for Raft, +3 for HTTP."
-                    + " With 0, free ports are chosen and written to run.json.");
+    static final Setting<Integer> BASE_PORT = ProcessSettings.basePort(8_400, 65_533);
 
     static final Setting<Duration> TICK = Setting.of(
                     "liveness.tick",
@@ -170,36 +146,17 @@ public final class ManagerSettings {
                             + " for this long. Repairs do not wait.")
             .withEffects("leaders move during a rolling restart", "a new server stays empty for longer");
 
-    static final Setting<Duration> ELECTION_TIMEOUT_MIN = ProcessSettings.ELECTION_TIMEOUT_MIN;
-
-    static final Setting<Duration> ELECTION_TIMEOUT_MAX = ProcessSettings.ELECTION_TIMEOUT_MAX;
-
-    static final Setting<ByteSize> FREE_SPACE_MIN = Setting.of(
-                    "disk.free-space-min",
-                    SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
-                    ByteSize.ofMebibytes(64),
-                    "Minimum free disk space for opening the manager's log.")
-            .withEffects(
-                    "the disk fills up while the manager runs",
-                    "the manager does not start although there is enough space");
-
-    static final Setting<Duration> STOP_TIMEOUT = Setting.of(
-                    "stop-timeout",
-                    SettingTypes.duration(Duration.ofMillis(1), Duration.ofMinutes(5)),
-                    Duration.ofSeconds(3),
-                    "Maximum time for transferring leadership during a graceful shutdown.")
-            .withEffects(
-                    "the other managers have to wait for an election",
-                    "the shutdown is slow when no other manager can lead");
+    static final Setting<Duration> STOP_TIMEOUT =
+            ProcessSettings.stopTimeout(Duration.ofSeconds(3), Duration.ofMillis(1));
 
     static final Setting<Integer> EVENT_LOOP_THREADS = ProcessSettings.EVENT_LOOP_THREADS;
 
     private static final Settings ALL = Settings.of(
             DATA,
-            LABEL,
+            ProcessSettings.LABEL,
             JOIN,
-            LISTEN_HOST,
-            ADVERTISE_HOST,
+            ProcessSettings.LISTEN_HOST,
+            ProcessSettings.ADVERTISE_HOST,
             BASE_PORT,
             TICK,
             SUSPECT_AFTER,
@@ -214,9 +171,9 @@ public final class ManagerSettings {
             STEP_TIMEOUT,
             RETRY_AFTER,
             BALANCE_AFTER,
-            ELECTION_TIMEOUT_MIN,
-            ELECTION_TIMEOUT_MAX,
-            FREE_SPACE_MIN,
+            ProcessSettings.ELECTION_TIMEOUT_MIN,
+            ProcessSettings.ELECTION_TIMEOUT_MAX,
+            ProcessSettings.FREE_SPACE_MIN,
             STOP_TIMEOUT,
             EVENT_LOOP_THREADS,
             ProcessSettings.BOOT_ID_FILE);
@@ -234,25 +191,23 @@ public final class ManagerSettings {
      * @throws io.ringkv.common.error.RingKvException {@code INVALID_CONFIG_VALUE} if two of them contradict each other
      */
     public static ManagerConfig configOf(Config config) {
-        ProcessSettings.checkOrder(config, ELECTION_TIMEOUT_MIN, ELECTION_TIMEOUT_MAX);
-        String listen = config.get(LISTEN_HOST);
-        String advertise = config.get(ADVERTISE_HOST);
+        ProcessSettings.checkOrder(config, ProcessSettings.ELECTION_TIMEOUT_MIN, ProcessSettings.ELECTION_TIMEOUT_MAX);
         return new ManagerConfig(
                 config.get(DATA),
                 BootIdSource.of(config.get(ProcessSettings.BOOT_ID_FILE)),
-                config.get(LABEL),
+                config.get(ProcessSettings.LABEL),
                 config.get(JOIN).stream().map(HostPort::parse).toList(),
-                listen,
-                advertise.isEmpty() ? listen : advertise,
+                config.get(ProcessSettings.LISTEN_HOST),
+                ProcessSettings.advertiseHost(config),
                 Ports.from(config.get(BASE_PORT)),
                 liveness(config),
                 operations(config),
                 RosterLimits.USUAL
                         .withReplaceAfterMillis(config.get(REPLACE_AFTER).toMillis())
                         .withChangeMillis(config.get(MEMBER_TIMEOUT).toMillis()),
-                (int) config.get(ELECTION_TIMEOUT_MIN).toMillis(),
-                (int) config.get(ELECTION_TIMEOUT_MAX).toMillis(),
-                config.get(FREE_SPACE_MIN).bytes(),
+                (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MIN).toMillis(),
+                (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MAX).toMillis(),
+                config.get(ProcessSettings.FREE_SPACE_MIN).bytes(),
                 () -> EventLoops.start(config.get(EVENT_LOOP_THREADS), "manager-loop"),
                 GatewayConfig.of(config),
                 TlsConfig.of(config),

@@ -2,7 +2,9 @@ package io.ringkv.server.main;
 
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.GatewayConfig;
+import io.ringkv.gateway.process.ProcessConfig;
 import io.ringkv.process.BootIdSource;
+import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.tls.TlsConfig;
@@ -75,7 +77,9 @@ public record ServerConfig(
         GatewayConfig gateway,
         TlsConfig tls,
         Cache cache,
-        MemoryBudget memory) {
+        MemoryBudget memory)
+        implements ProcessConfig {
+
     /** The dimensions of the read cache. Its size is 0 if it is off. */
     public record Cache(int sets, int ways, long bytes) {
         ReadCache create() {
@@ -102,15 +106,14 @@ public record ServerConfig(
         ProcessSettings.checkReachable("server", advertiseHost);
     }
 
-    /**
-     * Checks the advertised address if the server is new or has moved.
-     *
-     * @throws io.ringkv.common.error.RingKvException INVALID_CONFIG_VALUE
-     */
-    void checkAddress(boolean isNew) {
-        if (isNew) {
-            ProcessSettings.checkReachableFrom(agent.joinAddresses(), "server", advertiseHost);
-        }
+    @Override
+    public Ports ports() {
+        return Ports.from(basePort);
+    }
+
+    @Override
+    public List<HostPort> join() {
+        return agent.joinAddresses();
     }
 
     /** The former name of {@link #frontend()}, kept for source compatibility. */
@@ -125,10 +128,8 @@ public record ServerConfig(
 
     /** Creates the configuration from settings, with the given event loops. */
     public static ServerConfig of(Config config, Supplier<EventLoops> eventLoops) {
-        ProcessSettings.checkOrder(config, ServerSettings.ELECTION_TIMEOUT_MIN, ServerSettings.ELECTION_TIMEOUT_MAX);
+        ProcessSettings.checkOrder(config, ProcessSettings.ELECTION_TIMEOUT_MIN, ProcessSettings.ELECTION_TIMEOUT_MAX);
         ProcessSettings.checkOrder(config, ServerSettings.BARRIER_HEDGE, ServerSettings.BARRIER_TIMEOUT);
-        String listenHost = config.get(ServerSettings.LISTEN_HOST);
-        String advertiseHost = config.get(ServerSettings.ADVERTISE_HOST);
         List<HostPort> join = HostPort.parseList(String.join(",", config.get(ServerSettings.JOIN)));
         long credit = config.get(ServerSettings.STREAM_CREDIT).bytes();
         MemoryBudget memory = MemoryBudget.of(
@@ -138,14 +139,14 @@ public record ServerConfig(
         return new ServerConfig(
                 config.get(ServerSettings.DATA),
                 BootIdSource.of(config.get(ProcessSettings.BOOT_ID_FILE)),
-                config.get(ServerSettings.LABEL),
+                config.get(ProcessSettings.LABEL),
                 config.get(ServerSettings.ZONE),
-                listenHost,
-                advertiseHost.isEmpty() ? listenHost : advertiseHost,
+                config.get(ProcessSettings.LISTEN_HOST),
+                ProcessSettings.advertiseHost(config),
                 config.get(ServerSettings.BASE_PORT),
-                (int) config.get(ServerSettings.ELECTION_TIMEOUT_MIN).toMillis(),
-                (int) config.get(ServerSettings.ELECTION_TIMEOUT_MAX).toMillis(),
-                config.get(ServerSettings.FREE_SPACE_MIN).bytes(),
+                (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MIN).toMillis(),
+                (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MAX).toMillis(),
+                config.get(ProcessSettings.FREE_SPACE_MIN).bytes(),
                 config.get(ServerSettings.STOP_TIMEOUT).toMillis(),
                 eventLoops,
                 AgentSettings.of(join)
@@ -205,6 +206,6 @@ public record ServerConfig(
                 (int) config.get(ServerSettings.EXPIRY_INTERVAL).toMillis(),
                 (int) config.get(ServerSettings.REPLICA_WAIT).toMillis(),
                 LEADERLESS_ELECTIONS
-                        * (int) config.get(ServerSettings.ELECTION_TIMEOUT_MAX).toMillis());
+                        * (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MAX).toMillis());
     }
 }

@@ -18,9 +18,8 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.Gateway;
-import io.ringkv.gateway.Health;
-import io.ringkv.gateway.console.MetricsRoute;
-import io.ringkv.gateway.console.WebConsole;
+import io.ringkv.gateway.process.ProcessRuntime;
+import io.ringkv.gateway.process.ProcessRuntime.Role;
 import io.ringkv.metrics.ProcessMetrics;
 import io.ringkv.metrics.Samples;
 import io.ringkv.process.CloseStack;
@@ -28,12 +27,9 @@ import io.ringkv.process.DataDirectory;
 import io.ringkv.process.DirectoryWatch;
 import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessAddresses;
-import io.ringkv.process.RunFile;
-import io.ringkv.process.address.FormerAddress;
 import io.ringkv.process.rpc.Listener;
 import io.ringkv.process.rpc.LossService;
 import io.ringkv.process.rpc.ShardMapPublisher;
-import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.Traffic;
@@ -129,14 +125,11 @@ public final class ServerProcess implements AutoCloseable {
     private final NanoClock clock = NanoClock.system();
     private final InstantSource wallClock = InstantSource.system();
     private final long startedNanos = clock.nanos();
-    private final ProcessMetrics metrics = new ProcessMetrics();
-    private final MeterRegistry meters = metrics.registry();
-    private final FrontendMetrics requests = new FrontendMetrics(meters);
+    private final MeterRegistry meters;
+    private final FrontendMetrics requests;
     private final CloseStack closing;
-    private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
-    private final ShardMapPublisher maps = new ShardMapPublisher();
+    private final ShardMapPublisher maps;
     private final DataDirectory<ServerIdentity> directory;
-    private final AccessControl access;
     private final ProcessAddresses addresses;
     private final RatisReplicaHost host;
     private final DiskWatch disk;
@@ -144,49 +137,39 @@ public final class ServerProcess implements AutoCloseable {
     private final ReadCache readCache;
     private final KvService kv;
     private final ManagerAgent agent;
-    private final Health health = new Health();
     private final Gateway gateway;
-    private final ProcessTls tls;
+    private final ProcessRuntime<ServerIdentity> runtime;
     private volatile ByteString cluster;
 
     private ServerProcess(ServerConfig config, ServerParts parts, CloseStack closing) throws IOException {
         this.config = config;
         this.parts = parts;
         this.closing = closing;
-        this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
-        this.directory = closing.add(DataDirectory.open(
-                config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
-        this.access = closing.add(new AccessControl(directory, true, clock, wallClock));
+        this.runtime = new ProcessRuntime<>(Role.SERVER, config, this::openDirectory, clock, wallClock, closing);
+        this.directory = runtime.directory();
+        this.maps = runtime.maps();
+        this.meters = metrics().registry();
+        this.requests = new FrontendMetrics(meters);
         ServerIdentity identity = directory.identity();
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
         ProcessAddresses former = identity.addresses();
-        Ports ports = Ports.from(config.basePort()).keeping(config.advertiseHost(), former);
-        boolean isNewAddress = !ports.on(config.advertiseHost()).equals(former);
-        config.checkAddress(isNewAddress);
-        EventLoops loops = tls.outgoing(closing.add(config.eventLoops().get()));
-        if (isNewAddress && former != null) {
-            FormerAddress.checkVacated(
-                    former.client(), "Server " + identity.label(), identity.id().value(), loops);
-        }
+        Ports ports = config.ports().keeping(config.advertiseHost(), former);
+        boolean hasMoved = runtime.checkAddress(
+                ports, former, "Server " + identity.label(), identity.id().value());
+        EventLoops loops = runtime.loops();
         EventLoop loop = loops.next();
         // Separate from the clients, so that their load does not delay heartbeats.
         EventLoops peerLoops = closing.add(EventLoops.start(1, "server-peers"));
-        Listener clientListener = closing.add(Listener.listen(
-                "client", config.listenHost(), ports.client(), CLIENT_MESSAGE_BYTES_MAX, loops, tls::secureClientPort));
-        Listener peerListener = closing.add(Listener.listen(
-                "peer", config.listenHost(), ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops, tls::securePeerPort));
+        Listener clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
+        Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
         this.writeBuffers = new WriteBufferBudget(config.writeBufferBytes());
         this.readCache = config.cache().create();
         this.host = startReplicas(identity, ports.raft());
-        this.addresses = new ProcessAddresses(
-                advertised(clientListener.port()), advertised(peerListener.port()), advertised(host.port()));
+        this.addresses = new Ports(clientListener.port(), peerListener.port(), host.port()).on(config.advertiseHost());
         PeerAddresses peerAddresses = new PeerAddresses(
-                identity.id(),
-                addresses,
-                isNewAddress && former != null,
-                host.node().addresses());
+                identity.id(), addresses, hasMoved, host.node().addresses());
         maps.addListener(() -> maps.current().ifPresent(peerAddresses::update));
         GrpcPeerConfirmations peers = closing.add(new GrpcPeerConfirmations(loops, loop, peerAddresses));
         TermBarrier first = new TermBarrier(() -> cluster, identity.id(), loop, peers, clock, config.barrier(), meters);
@@ -199,8 +182,7 @@ public final class ServerProcess implements AutoCloseable {
         ScheduledThreadPoolExecutor timer = Threads.timer("server-timer");
         closing.add(() -> Threads.end(timer));
         new DirectoryWatch(directory.path()).start(timer, this::fail);
-        ChannelCache channels =
-                closing.add(new ChannelCache(loops.withAuthorization(access::memberAuthorization), CHANNELS_MAX));
+        ChannelCache channels = runtime.memberChannels(CHANNELS_MAX);
         ProvenFreshness freshness =
                 new ProvenFreshness(host, barrier, new GrpcLeaderRevisionClient(maps, channels), clock);
         Threads.repeat(timer, freshness::tick, config.freshnessMillis());
@@ -209,7 +191,7 @@ public final class ServerProcess implements AutoCloseable {
         closing.add(this::stopServing);
         ServerClusterService clusterService =
                 closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
-        this.gateway = openGateway(loops);
+        this.gateway = openGateway();
         startUpkeep(loops);
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
@@ -223,14 +205,14 @@ public final class ServerProcess implements AutoCloseable {
             ServerClusterService clusterService,
             ChannelCache channels,
             ScheduledThreadPoolExecutor timer) {
-        listener.serve(access.guard(
-                kv.bind(),
-                health.bindService(loops),
-                clusterService.bindService(),
-                new AdminRelay(agent, channels).bindService(),
-                new LossService(host.lossReports(), timer).bindService(),
-                agent.discoveryService(),
-                startCompaction().bindService()));
+        listener.serve(access().guard(
+                        kv.bind(),
+                        runtime.health().bindService(loops),
+                        clusterService.bindService(),
+                        new AdminRelay(agent, channels).bindService(),
+                        new LossService(host.lossReports(), timer).bindService(),
+                        agent.discoveryService(),
+                        startCompaction().bindService()));
     }
 
     /**
@@ -246,10 +228,9 @@ public final class ServerProcess implements AutoCloseable {
     /** Starts a server whose components are wrapped by {@code parts}. */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
         ServerFormatCheck.run(config.dataDirectory());
-        CloseStack closing = new CloseStack();
-        try {
+        return ProcessRuntime.start(Role.SERVER, closing -> {
             ServerProcess process = new ServerProcess(config, parts, closing);
-            process.health.setRunning(true);
+            process.runtime.health().setRunning(true);
             LOG.info(
                     "event=server-started server={} client={} peer={} raft={} data={}",
                     process.id(),
@@ -258,13 +239,12 @@ public final class ServerProcess implements AutoCloseable {
                     process.addresses.raft(),
                     process.directory.path());
             return process;
-        } catch (IOException e) {
-            closing.close();
-            throw new RingKvException(ErrorCode.DATA_DIRECTORY_UNREADABLE, "The server could not start", e);
-        } catch (RuntimeException e) {
-            closing.close();
-            throw e;
-        }
+        });
+    }
+
+    private DataDirectory<ServerIdentity> openDirectory(CloseStack stack) {
+        return stack.add(DataDirectory.open(
+                config.dataDirectory(), new ServerIdentityFormat(), () -> ServerIdentity.fresh(newServerId(random))));
     }
 
     private static ServerId newServerId(SecureRandom random) {
@@ -304,20 +284,21 @@ public final class ServerProcess implements AutoCloseable {
                         directory::requireLevel,
                         (reason, cause) -> fail(
                                 new RingKvException(ErrorCode.DISK_FAILED, "This server must stop: " + reason, cause)),
-                        tls.raft()),
+                        runtime.tls().raft()),
                 meters,
                 parts.diskSteps()));
     }
 
     /** Upkeep has its own client and thread, so that the gateway's users cannot delay it. */
     private void startUpkeep(EventLoops loops) {
-        EventLoops loop = tls.outgoing(closing.add(EventLoops.start(1, "upkeep-client", loops.connections())));
+        EventLoops loop =
+                runtime.tls().outgoing(closing.add(EventLoops.start(1, "upkeep-client", loops.connections())));
         MemberClient client = closing.add(new MemberClient(
                 "upkeep",
                 HostPort.parse(addresses.client()),
                 loop,
                 config.memory().heapBytes(),
-                access));
+                access()));
         closing.add(new ShardUpkeep(
                 host,
                 new ShardLogEntries(id(), wallClock),
@@ -338,7 +319,7 @@ public final class ServerProcess implements AutoCloseable {
 
     private void servePeers(Listener listener, EventLoops peerLoops, PeerContactTimes contacts) {
         listener.serve(
-                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps, access))
+                closing.add(new ManagerRecoveryService(this::identity, host, host.ledger(), maps, access()))
                         .bindService(),
                 new TermConfirmationService(() -> cluster, id(), host::replica, contacts::asked).bindService(),
                 host.node().replicationService(peerLoops.group()));
@@ -414,33 +395,17 @@ public final class ServerProcess implements AutoCloseable {
                 new Membership()));
     }
 
-    private Gateway openGateway(EventLoops loops) throws IOException {
-        Gateway.Owner owner = new Gateway.Owner(
-                config.listenHost(),
-                HostPort.parse(addresses.client()),
-                config.basePort() == 0,
-                config.memory().heapBytes(),
-                loops,
-                maps,
-                health,
-                tls);
-        health.addLiveness("no-fatal-error", () -> !failure.isDone());
-        ServerHealth.addChecks(health, id(), maps, host, disk);
-        Gateway opened = closing.add(new Gateway(config.gateway(), owner, access));
-        closing.add(metrics).addSource(this::sample);
-        MetricsRoute.add(opened.routes(), metrics);
-        WebConsole.add(opened.routes(), opened.memberChannels(), this::label);
-        opened.open(shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of()));
-        closing.add(RunFile.write(directory.path(), "server", id().toString(), addresses, opened.addresses()));
-        return opened;
+    private Gateway openGateway() throws IOException {
+        ServerHealth.addChecks(runtime.health(), id(), maps, host, disk);
+        metrics().addSource(this::sample);
+        List<String> neighbours =
+                shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of());
+        return runtime.openGateway(
+                id().toString(), this::label, addresses, config.memory().heapBytes(), neighbours);
     }
 
     private ShardMapFile shardMapFile() {
         return new ShardMapFile(directory.path().resolve("shard-map"));
-    }
-
-    private String advertised(int port) {
-        return new HostPort(config.advertiseHost(), port).toString();
     }
 
     private io.ringkv.rpc.ServerRecord record() {
@@ -469,7 +434,7 @@ public final class ServerProcess implements AutoCloseable {
         return Vitals.newBuilder()
                 .setTraffic(traffic)
                 .setCores(Runtime.getRuntime().availableProcessors())
-                .setTls(tls.status())
+                .setTls(runtime.tls().status())
                 .setHttpAddress(gateway.addresses().getOrDefault("http", ""));
     }
 
@@ -481,7 +446,6 @@ public final class ServerProcess implements AutoCloseable {
                 disk.totalBytes(),
                 host.losses().size());
         requests.sample(samples);
-        tls.sample(samples);
         ServerMetrics.sample(samples, readCache);
         host.node().metrics().sample(samples);
         ServerMetrics.sample(
@@ -489,10 +453,10 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void fail(RingKvException reason) {
-        if (!failure.isDone()) {
+        if (!failure().isDone()) {
             LOG.error("event=server-failed reason=\"{}\"", reason.getMessage());
         }
-        failure.complete(reason);
+        failure().complete(reason);
     }
 
     /** This server's id. */
@@ -529,12 +493,12 @@ public final class ServerProcess implements AutoCloseable {
 
     /** The access rules that it enforces. */
     public AccessControl access() {
-        return access;
+        return runtime.access();
     }
 
     /** Its metrics. */
     public ProcessMetrics metrics() {
-        return metrics;
+        return runtime.metrics();
     }
 
     /** Its replicas. */
@@ -544,7 +508,7 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Completes with the cause if this server hits a fatal error; the process should then exit. */
     public CompletableFuture<RingKvException> failure() {
-        return failure;
+        return runtime.failure();
     }
 
     /**
@@ -553,7 +517,7 @@ public final class ServerProcess implements AutoCloseable {
      */
     @Override
     public void close() {
-        health.setRunning(false);
+        runtime.health().setRunning(false);
         agent.announceStop(ANNOUNCE_MILLIS);
         host.handLeadershipAway(config.stopTimeoutMillis());
         drain();
@@ -602,14 +566,14 @@ public final class ServerProcess implements AutoCloseable {
 
         @Override
         public long accessVersion() {
-            return access.storedVersion();
+            return access().storedVersion();
         }
 
         @Override
         public boolean accessHeard(AccessRules rules) {
-            access.enforce(rules);
-            access.confirm();
-            return access.store();
+            access().enforce(rules);
+            access().confirm();
+            return access().store();
         }
 
         @Override

@@ -19,49 +19,19 @@ import java.util.List;
 public final class ServerSettings {
     private static final int AUTOMATIC_EVENT_LOOPS_MAX = 16;
 
-    static final Setting<Path> DATA = Setting.of(
-            "data",
-            SettingTypes.path(),
-            Path.of("data/server"),
-            "Data directory of this server; created if missing. Only one process can use it at a" + " time.");
-    static final Setting<String> LABEL = Setting.of(
-            "label",
-            SettingTypes.name(),
-            "",
-            "Human-readable name, such as s1, unique in the cluster. If empty, the manager chooses" + " one.");
+    static final Setting<Path> DATA = ProcessSettings.data("server");
     static final Setting<List<String>> JOIN = Setting.of(
             "join",
             SettingTypes.listOf(SettingTypes.address()),
             List.of("127.0.0.1:8400", "127.0.0.1:8410", "127.0.0.1:8420"),
             "Client addresses of any managers or servers of the cluster. One reachable address is" + " enough.");
-    static final Setting<String> LISTEN_HOST = ProcessSettings.LISTEN_HOST;
-    static final Setting<String> ADVERTISE_HOST = Setting.of(
-            "advertise-host",
-            SettingTypes.text(),
-            "",
-            "Host at which clients and other servers reach this server. If empty, listen-host is used.");
-    static final Setting<Integer> BASE_PORT = Setting.of(
-            "base-port",
-            SettingTypes.integer(0, 65_532),
-            7_400,
-            "First of four ports: +0 for clients, +1 for other servers, +2 for Raft, +3 for HTTP. With 0,"
-                    + " free ports are chosen and written to run.json.");
+    static final Setting<Integer> BASE_PORT = ProcessSettings.basePort(7_400, 65_532);
     static final Setting<String> ZONE = Setting.of(
             "zone",
             SettingTypes.name(),
             "",
             "Failure domain, such as a rack. The replicas of a shard are placed in different zones if"
                     + " there are enough zones.");
-    static final Setting<Duration> ELECTION_TIMEOUT_MIN = ProcessSettings.ELECTION_TIMEOUT_MIN;
-    static final Setting<Duration> ELECTION_TIMEOUT_MAX = ProcessSettings.ELECTION_TIMEOUT_MAX;
-    static final Setting<ByteSize> FREE_SPACE_MIN = Setting.of(
-                    "disk.free-space-min",
-                    SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
-                    ByteSize.ofMebibytes(64),
-                    "Minimum free disk space for opening a replica.")
-            .withEffects(
-                    "the disk fills up while a replica is rebuilt",
-                    "replicas stay closed although there is enough space");
     static final Setting<ByteSize> MEMORY_BUDGET = Setting.of(
                     "memory.budget",
                     SettingTypes.size(ByteSize.ofBytes(0), ByteSize.ofMebibytes(1 << 20)),
@@ -320,12 +290,7 @@ public final class ServerSettings {
                     Duration.ofMillis(ProbeSettings.USUAL.timeoutMillis()),
                     "A probe fails if its reply takes longer than this.")
             .withEffects("short pauses count as failures", "unresponsive servers are detected late");
-    static final Setting<Duration> STOP_TIMEOUT = Setting.of(
-                    "stop-timeout",
-                    SettingTypes.duration(Duration.ZERO, Duration.ofMinutes(5)),
-                    Duration.ofSeconds(5),
-                    "Maximum time for transferring leadership during a graceful shutdown.")
-            .withEffects("clients notice the shutdown", "the shutdown is slow when no other replica can lead");
+    static final Setting<Duration> STOP_TIMEOUT = ProcessSettings.stopTimeout(Duration.ofSeconds(5), Duration.ZERO);
     static final Setting<Integer> EVENT_LOOP_THREADS = Setting.of(
                     ProcessSettings.EVENT_LOOP_THREADS.key(),
                     SettingTypes.integer(0, 64),
@@ -339,15 +304,15 @@ public final class ServerSettings {
 
     private static final Settings ALL = Settings.of(
             DATA,
-            LABEL,
+            ProcessSettings.LABEL,
             JOIN,
-            LISTEN_HOST,
-            ADVERTISE_HOST,
+            ProcessSettings.LISTEN_HOST,
+            ProcessSettings.ADVERTISE_HOST,
             BASE_PORT,
             ZONE,
-            ELECTION_TIMEOUT_MIN,
-            ELECTION_TIMEOUT_MAX,
-            FREE_SPACE_MIN,
+            ProcessSettings.ELECTION_TIMEOUT_MIN,
+            ProcessSettings.ELECTION_TIMEOUT_MAX,
+            ProcessSettings.FREE_SPACE_MIN,
             MEMORY_BUDGET,
             CACHE_SIZE,
             CACHE_SETS,

@@ -1,0 +1,28 @@
+package io.ringkv.gateway.process;
+
+import io.ringkv.gateway.GatewayConfig;
+import io.ringkv.process.Ports;
+import io.ringkv.process.tls.TlsConfig;
+import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
+import java.util.List;
+import java.util.function.Supplier;
+
+/** The part of its configuration that a server or manager gives to its {@link ProcessRuntime}. */
+public interface ProcessConfig {
+
+    String listenHost();
+
+    String advertiseHost();
+
+    Ports ports();
+
+    /** Client addresses of the cluster to join. */
+    List<HostPort> join();
+
+    Supplier<EventLoops> eventLoops();
+
+    GatewayConfig gateway();
+
+    TlsConfig tls();
+}
