@@ -2,8 +2,8 @@ package io.ringkv.app;
 
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
-import io.ringkv.cli.shell.Connection;
 import io.ringkv.cli.shell.Shell;
+import io.ringkv.cli.shell.ShellConnection;
 import io.ringkv.cli.shell.Syntax;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.common.error.ErrorCode;
@@ -84,8 +84,8 @@ public final class DevCommand extends RingKvTask {
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(data == null ? options : options.withDirectory(data.toAbsolutePath()))) {
             ClientOptions.Builder client = ClientOptions.builder().endpoints(cluster.endpoints());
-            try (Connection connection =
-                    new Connection(context().connector(), client, cluster.client(), CONNECT_TIMEOUT)) {
+            try (ShellConnection connection =
+                    new ShellConnection(context().connector(), client, cluster.client(), CONNECT_TIMEOUT)) {
                 Shell shell = new Shell(context(), connection, List.of());
                 if (commands != null) {
                     return shell.run(commands, Syntax.DEV_SCRIPT);

@@ -4,7 +4,6 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Table;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
-import io.ringkv.manager.control.admin.StateQueries;
 import io.ringkv.manager.recovery.GroupPlan;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
@@ -149,7 +148,7 @@ record GroupPlanReport(Console console, Path data) {
 
     private static List<String> voters(ClusterState state, ManagedShard shard) {
         return shard.record().voters().stream()
-                .map(voter -> StateQueries.label(state, voter))
+                .map(voter -> state.labelOf(voter))
                 .toList();
     }
 }

@@ -229,7 +229,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
 
     private void startAt(LogPosition position) {
         applied = position;
-        handOver(position);
+        markDelivered(position);
         progress.startOver(position.index());
         SnapshotDirectory.Snapshot latest = snapshots.latest();
         deliveredIndex = latest == null ? -1 : latest.position().index();
@@ -284,7 +284,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
             lock.unlock();
         }
         deliveredIndex = position.index();
-        handOver(position);
+        markDelivered(position);
         reportFailure(failedNow);
         if (result != null) {
             waiters.advance(position.index());
@@ -468,7 +468,7 @@ public abstract class LogStateMachine extends RatisStateMachine {
      */
     private void takeConfiguration() {
         if (serving()) {
-            configurations.handOver(this::onConfiguration);
+            configurations.deliver(this::onConfiguration);
         }
     }
 }

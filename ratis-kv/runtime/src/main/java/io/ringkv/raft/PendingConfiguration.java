@@ -23,7 +23,7 @@ final class PendingConfiguration {
     }
 
     /** Delivers the pending configuration, if there is one. */
-    synchronized void handOver(BiConsumer<LogPosition, byte[]> state) {
+    synchronized void deliver(BiConsumer<LogPosition, byte[]> state) {
         byte[] told = configuration;
         if (told != null) {
             configuration = null;

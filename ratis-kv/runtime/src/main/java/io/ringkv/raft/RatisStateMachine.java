@@ -55,7 +55,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     private static final long CHECKED_BYTES_MAX = 4L << 30;
 
     private final OutgoingSnapshots outgoing = new OutgoingSnapshots(NanoClock.system());
-    private volatile TermIndex handedOver = TermIndex.INITIAL_VALUE;
+    private volatile TermIndex delivered = TermIndex.INITIAL_VALUE;
     private volatile boolean toldToLeave;
     private volatile boolean leader;
     private volatile @Nullable RaftStorage storage;
@@ -227,9 +227,9 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     }
 
     /** Records that Ratis delivered an entry, whether or not it was applied. Lower indexes than before are ignored. */
-    final void handOver(LogPosition position) {
-        if (position.index() > handedOver.getIndex()) {
-            handedOver = TermIndex.valueOf(position.term(), position.index());
+    final void markDelivered(LogPosition position) {
+        if (position.index() > delivered.getIndex()) {
+            delivered = TermIndex.valueOf(position.term(), position.index());
         }
         cache.applied(position.index());
     }
@@ -257,7 +257,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
     /** Ratis reads this to decide what of the log may leave memory, so it goes on even when the state does not. */
     @Override
     public final TermIndex getLastAppliedTermIndex() {
-        return handedOver;
+        return delivered;
     }
 
     @Override

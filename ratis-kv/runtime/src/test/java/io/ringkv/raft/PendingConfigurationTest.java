@@ -18,7 +18,7 @@ final class PendingConfigurationTest {
     private final List<Long> taken = new ArrayList<>();
 
     private void take() {
-        told.handOver((position, configuration) -> taken.add(position.index()));
+        told.deliver((position, configuration) -> taken.add(position.index()));
     }
 
     private static boolean await(CountDownLatch latch) {

@@ -135,14 +135,14 @@ public final class Membership {
     }
 
     /** Records that this manager is no longer a member, and can never be one again under its id. */
-    public synchronized void isGone() {
+    public synchronized void markRemoved() {
         directory.store(directory.identity().asGone());
     }
 
     /** Gives up the membership of a group that a recovery has replaced. The process then restarts as a standby. */
     public synchronized void supersede() {
         if (!directory.identity().isGone()) {
-            isGone();
+            markRemoved();
             onGone.run();
         }
     }
@@ -232,7 +232,7 @@ public final class Membership {
             if (!raft.isVoter(group)) {
                 // It may have voted nevertheless, and cannot raise its term: the leader that is adding it could then
                 // not reach it.
-                isGone();
+                markRemoved();
                 onGone.run();
                 return;
             }

@@ -5,7 +5,6 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
-import io.ringkv.manager.control.admin.StateQueries;
 import io.ringkv.manager.control.health.CatchUpTracker;
 import io.ringkv.manager.control.health.FailedReplicas;
 import io.ringkv.manager.control.health.HeartbeatCache;
@@ -293,7 +292,7 @@ public final class ClusterController {
         List<Instruction> instructions = new ArrayList<>(
                 Instructions.missingReplicas(server, shards, state, heartbeats, settings.instructionsMax()));
         firstLeaders
-                .toHandOver(server, shards, heartbeats, detector::isHeard, nowMillis)
+                .toTransfer(server, shards, heartbeats, detector::isHeard, nowMillis)
                 .forEach(shard -> instructions.add(Instructions.handOver(shard)));
         instructions.addAll(upgrade.instructionsFor(server, shards, state, settings.instructionsMax()));
         instructions.addAll(Instructions.recoveries(server, shards, state, heartbeats));
@@ -341,7 +340,7 @@ public final class ClusterController {
     private String noticeOfRecovery(ManagedShard shard) {
         ServerId survivor = shard.record().voters().get(0);
         return "Shard " + shard.record().id() + " is being recovered with data loss: it will serve again when server "
-                + StateQueries.label(state, survivor) + " has created a new replica from its old one"
+                + state.labelOf(survivor) + " has created a new replica from its old one"
                 + (detector.isHeard(survivor) ? "." : ", but that server is not sending heartbeats.");
     }
 

@@ -40,7 +40,7 @@ public record ControlSettings(
 
     /** The defaults, with these liveness limits. */
     public static ControlSettings of(LivenessLimits liveness) {
-        return of(liveness, OperationSettings.USUAL);
+        return of(liveness, OperationSettings.DEFAULTS);
     }
 
     /** The defaults, with these liveness limits and operation settings. */

@@ -1,6 +1,5 @@
 package io.ringkv.manager.control;
 
-import io.ringkv.manager.control.reconcile.OperationController;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.command.ClusterCommand;
 import java.util.Set;
@@ -15,7 +14,7 @@ import org.slf4j.LoggerFactory;
  * Proposes the decisions of one leader term, with at most one proposal in flight per subject. The outcome shows in the
  * state. Confined to the control thread.
  */
-public final class InFlightProposals implements OperationController.Proposals {
+public final class InFlightProposals implements Proposals {
 
     private static final Logger LOG = LoggerFactory.getLogger(InFlightProposals.class);
 

@@ -17,8 +17,8 @@ public record OperationSettings(
         DriverLimits driver, OperationLimits limits, long lookMillis, long calmMillis, long retryAfterMillis) {
 
     /** Usual values. */
-    public static final OperationSettings USUAL =
-            new OperationSettings(DriverLimits.USUAL, OperationLimits.USUAL, 1_000, 5_000, 30_000);
+    public static final OperationSettings DEFAULTS =
+            new OperationSettings(DriverLimits.DEFAULTS, OperationLimits.DEFAULTS, 1_000, 5_000, 30_000);
 
     /** @throws IllegalArgumentException if a time is below 1 */
     public OperationSettings {

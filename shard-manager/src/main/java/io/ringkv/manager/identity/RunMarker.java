@@ -34,7 +34,7 @@ public final class RunMarker {
      *
      * @param bootId the same as long as the host's operating system runs, and never again; empty when it cannot be known
      */
-    public static RunMarker look(Path directory, String bootId) {
+    public static RunMarker read(Path directory, String bootId) {
         Path file = directory.resolve(FILE);
         try {
             if (!Files.exists(file)) {

@@ -23,6 +23,7 @@ import io.ringkv.manager.proto.ShardsPlacedEvent;
 import io.ringkv.manager.proto.StandbyForgottenEvent;
 import io.ringkv.manager.proto.StandbyRegisteredEvent;
 import io.ringkv.manager.state.RecordedEvent;
+import io.ringkv.manager.state.command.ChangeAccess;
 import io.ringkv.manager.state.event.AccessChanged;
 import io.ringkv.manager.state.event.ClusterCreated;
 import io.ringkv.manager.state.event.ClusterEvent;
@@ -92,7 +93,10 @@ final class EventMessages {
                 new LeadersSettled(message.getLeadersSettled().getShardsList().stream()
                         .map(ShardId::new)
                         .toList());
-            case ACCESS_CHANGED -> new AccessChanged(StateMessages.fromMessage(message.getAccessChanged()));
+            case ACCESS_CHANGED -> {
+                ChangeAccess made = StateMessages.fromMessage(message.getAccessChanged());
+                yield new AccessChanged(made.change(), made.memberSecret(), made.versionFloor());
+            }
             case LEVEL_RAISED -> new LevelRaised(message.getLevelRaised().getLevel());
             case LEVEL_ACTIVATED ->
                 new LevelActivated(message.getLevelActivated().getLevel());
@@ -201,7 +205,8 @@ final class EventMessages {
 
         @Override
         public ManagerEvent.Builder accessChanged(AccessChanged event) {
-            return message.setAccessChanged(StateMessages.toMessage(event.command()));
+            return message.setAccessChanged(StateMessages.toMessage(
+                    new ChangeAccess(event.change(), event.memberSecret(), event.versionFloor())));
         }
 
         @Override

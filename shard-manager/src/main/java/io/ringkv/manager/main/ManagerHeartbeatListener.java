@@ -197,7 +197,7 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
                 // These addresses are all that it keeps after its identity is reset.
                 addresses.write(known);
             }
-            membership.isGone();
+            membership.markRemoved();
             gone.complete(null);
         });
     }

@@ -83,7 +83,7 @@ public final class ManagerProcess implements AutoCloseable {
     private static final int CHANNELS_MAX = 16;
     private static final int BOOTSTRAP_QUEUE = 16;
     private static final int ANSWER_QUEUE = 16;
-    private static final long TEND_MILLIS = 1_000;
+    private static final long RAFT_TICK_MILLIS = 1_000;
     private static final long STORE_RULES_MILLIS = 250;
     static final String LOG_DIRECTORY = "raft";
 
@@ -128,7 +128,7 @@ public final class ManagerProcess implements AutoCloseable {
         String who = "Manager " + (known == null ? config.label() : known.label());
         this.hasMoved = runtime.checkAddress(
                 ports, former, who, directory.identity().id().value());
-        RunMarker marker = RunMarker.look(directory.path(), config.bootIds().bootId());
+        RunMarker marker = RunMarker.read(directory.path(), config.bootIds().bootId());
         this.raft = ManagerRaft.start(directory.identity().id(), ratis(ports.raft()), clock, new Events());
         closing.add(() -> closeLog(marker));
         // Closed after the control thread has ended, because its periodic tasks open connections.
@@ -162,7 +162,7 @@ public final class ManagerProcess implements AutoCloseable {
         openPorts(ports, membership);
         control.start();
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
-        Threads.repeat(controlThread, raft::tend, TEND_MILLIS);
+        Threads.repeat(controlThread, raft::tick, RAFT_TICK_MILLIS);
         membership.resume();
         this.gateway = openGateway();
     }
@@ -239,7 +239,7 @@ public final class ManagerProcess implements AutoCloseable {
                                     conflict,
                                     directory.identity().id().toString());
                             try {
-                                membership.isGone();
+                                membership.markRemoved();
                                 gone.complete(null);
                             } catch (RingKvException e) {
                                 failure().complete(e);

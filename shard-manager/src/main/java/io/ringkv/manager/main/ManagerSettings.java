@@ -65,7 +65,7 @@ public final class ManagerSettings {
     static final Setting<Duration> REPLACE_AFTER = Setting.of(
                     "member.replace-after",
                     SettingTypes.duration(Duration.ofMillis(200), Duration.ofHours(24)),
-                    Duration.ofMillis(RosterLimits.USUAL.replaceAfterMillis()),
+                    Duration.ofMillis(RosterLimits.DEFAULTS.replaceAfterMillis()),
                     "A member of the manager group that does not respond to its leader for this long is"
                             + " declared DOWN and is replaced by a standby.")
             .withEffects(
@@ -75,14 +75,14 @@ public final class ManagerSettings {
     static final Setting<Duration> MEMBER_TIMEOUT = Setting.of(
                     "member.change-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
-                    Duration.ofMillis(RosterLimits.USUAL.changeMillis()),
+                    Duration.ofMillis(RosterLimits.DEFAULTS.changeMillis()),
                     "Timeout for adding or removing one member of the manager group.")
             .withEffects("an election is enough to make adding a member fail", "a stuck change is detected late");
 
     static final Setting<Integer> CHANGES_PER_SERVER = Setting.of(
                     "operation.per-server",
                     SettingTypes.integer(1, 100),
-                    OperationLimits.USUAL.changesPerServer(),
+                    OperationLimits.DEFAULTS.changesPerServer(),
                     "Maximum number of replicas that move to or from one server at a time.")
             .withUnit("replicas")
             .withEffects("repair and rebalancing are slow", "copying slows down client requests");
@@ -90,7 +90,7 @@ public final class ManagerSettings {
     static final Setting<Integer> CHANGES_PER_CLUSTER = Setting.of(
                     "operation.per-cluster",
                     SettingTypes.integer(1, 1_000),
-                    OperationLimits.USUAL.changesPerCluster(),
+                    OperationLimits.DEFAULTS.changesPerCluster(),
                     "Maximum number of shards in the cluster whose replicas change at a time. The limit is"
                             + " higher in a large cluster; see operation.servers-per-change.")
             .withUnit("shards")
@@ -99,7 +99,7 @@ public final class ManagerSettings {
     static final Setting<Integer> TRANSFERS_PER_CLUSTER = Setting.of(
                     "operation.leader-transfers",
                     SettingTypes.integer(1, 1_000),
-                    OperationLimits.USUAL.transfersPerCluster(),
+                    OperationLimits.DEFAULTS.transfersPerCluster(),
                     "Maximum number of concurrent leadership transfers in the cluster. The limit is higher in"
                             + " a large cluster; see operation.servers-per-change.")
             .withUnit("shards")
@@ -108,7 +108,7 @@ public final class ManagerSettings {
     static final Setting<Integer> SERVERS_PER_CHANGE = Setting.of(
                     "operation.servers-per-change",
                     SettingTypes.integer(1, 100_000),
-                    OperationLimits.USUAL.serversPerChange(),
+                    OperationLimits.DEFAULTS.serversPerChange(),
                     "Allows one concurrent shard change per this many live servers, if that gives a higher"
                             + " limit than operation.per-cluster or operation.leader-transfers.")
             .withUnit("servers")
@@ -117,7 +117,7 @@ public final class ManagerSettings {
     static final Setting<Duration> ADD_TIMEOUT = Setting.of(
                     "operation.add-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(24)),
-                    Duration.ofMillis(DriverLimits.USUAL.addMillis()),
+                    Duration.ofMillis(DriverLimits.DEFAULTS.addMillis()),
                     "Time within which a new replica must have all data of its shard, plus 1 s for each 4 MiB"
                             + " of data. Otherwise the operation is rolled back and retried.")
             .withEffects("replicas cannot be copied over slow links", "a stuck copy is detected late");
@@ -125,7 +125,7 @@ public final class ManagerSettings {
     static final Setting<Duration> STEP_TIMEOUT = Setting.of(
                     "operation.step-timeout",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
-                    Duration.ofMillis(DriverLimits.USUAL.stepMillis()),
+                    Duration.ofMillis(DriverLimits.DEFAULTS.stepMillis()),
                     "Timeout for each step of an operation other than copying a replica. When it expires, the"
                             + " operation is rolled back and retried.")
             .withEffects("an election is enough to roll an operation back", "a stuck step is detected late");
@@ -133,7 +133,7 @@ public final class ManagerSettings {
     static final Setting<Duration> RETRY_AFTER = Setting.of(
                     "operation.retry-after",
                     SettingTypes.duration(Duration.ofSeconds(1), Duration.ofHours(24)),
-                    Duration.ofMillis(OperationSettings.USUAL.retryAfterMillis()),
+                    Duration.ofMillis(OperationSettings.DEFAULTS.retryAfterMillis()),
                     "How long the manager waits after a failed operation before it starts another one on that"
                             + " shard.")
             .withEffects("operations that cannot succeed are retried constantly", "repairs are delayed");
@@ -141,7 +141,7 @@ public final class ManagerSettings {
     static final Setting<Duration> BALANCE_AFTER = Setting.of(
                     "operation.balance-after",
                     SettingTypes.duration(Duration.ofMillis(1), Duration.ofHours(24)),
-                    Duration.ofMillis(OperationSettings.USUAL.calmMillis()),
+                    Duration.ofMillis(OperationSettings.DEFAULTS.calmMillis()),
                     "Replicas and leaders are rebalanced only after no server has joined, left or restarted"
                             + " for this long. Repairs do not wait.")
             .withEffects("leaders move during a rolling restart", "a new server stays empty for longer");
@@ -202,7 +202,7 @@ public final class ManagerSettings {
                 Ports.from(config.get(BASE_PORT)),
                 liveness(config),
                 operations(config),
-                RosterLimits.USUAL
+                RosterLimits.DEFAULTS
                         .withReplaceAfterMillis(config.get(REPLACE_AFTER).toMillis())
                         .withChangeMillis(config.get(MEMBER_TIMEOUT).toMillis()),
                 (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MIN).toMillis(),
@@ -215,17 +215,17 @@ public final class ManagerSettings {
     }
 
     private static OperationSettings operations(Config config) {
-        DriverLimits driver = DriverLimits.USUAL;
+        DriverLimits driver = DriverLimits.DEFAULTS;
         return new OperationSettings(
                 driver.withTimeouts(
                         config.get(STEP_TIMEOUT).toMillis(),
                         config.get(ADD_TIMEOUT).toMillis()),
-                OperationLimits.USUAL.withCounts(
+                OperationLimits.DEFAULTS.withCounts(
                         config.get(CHANGES_PER_SERVER),
                         config.get(CHANGES_PER_CLUSTER),
                         config.get(TRANSFERS_PER_CLUSTER),
                         config.get(SERVERS_PER_CHANGE)),
-                OperationSettings.USUAL.lookMillis(),
+                OperationSettings.DEFAULTS.lookMillis(),
                 config.get(BALANCE_AFTER).toMillis(),
                 config.get(RETRY_AFTER).toMillis());
     }

@@ -109,8 +109,8 @@ final class ManagerFinder {
         return new ArrayList<>(all);
     }
 
-    /** The one that was asked leads. */
-    void isLeader(HostPort peerAddress) {
+    /** Records that the manager at this address answered as the leader. */
+    void setLeader(HostPort peerAddress) {
         leader = peerAddress;
         failedAttempts = 0;
     }

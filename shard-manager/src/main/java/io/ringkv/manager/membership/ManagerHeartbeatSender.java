@@ -192,7 +192,7 @@ public final class ManagerHeartbeatSender {
             isOver = true;
             listener.gone();
         } else {
-            finder.isLeader(manager);
+            finder.setLeader(manager);
             wasFollowed = false;
             lastDeclined = "";
             accepted(reply);

@@ -114,7 +114,7 @@ public final class MemberControl {
         if (leading != null && isActing.getAsBoolean()) {
             leading.tick(elapsedMillis, log.state().managers());
             if (isIsolated.getAsBoolean()) {
-                leading.handOverLeadership();
+                leading.transferLeadership();
             }
         }
     }

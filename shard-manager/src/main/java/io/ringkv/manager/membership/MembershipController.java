@@ -68,9 +68,9 @@ final class MembershipController {
     private boolean hasForgotten;
     private long askNotBefore;
     /** Who was asked in this term to lead, and does not. */
-    private final Set<ManagerId> handedOverTo = new TreeSet<>();
+    private final Set<ManagerId> transferredTo = new TreeSet<>();
 
-    private long handOverNotBefore;
+    private long transferNotBefore;
     private long nowMillis;
     private String waitsFor = "";
     private String lastFailure = "";
@@ -163,26 +163,26 @@ final class MembershipController {
      * Transfers leadership to another member, which the servers that cannot reach this one may be able to reach.
      * Rate-limited.
      */
-    void handOverLeadership() {
+    void transferLeadership() {
         GroupObservation seen = group.observation();
-        if (seen == null || seen.term() != term || followed != null || nowMillis < handOverNotBefore) {
+        if (seen == null || seen.term() != term || followed != null || nowMillis < transferNotBefore) {
             return;
         }
         List<ManagerId> others = seen.voters().stream()
                 .filter(voter -> !voter.equals(self) && seen.isHealthy(voter, limits))
                 .toList();
-        if (handedOverTo.containsAll(others)) {
-            handedOverTo.clear();
+        if (transferredTo.containsAll(others)) {
+            transferredTo.clear();
         }
         // Try the members in turn, or two unreachable ones would pass leadership back and forth indefinitely. A member
         // that did not take over is tried last.
         others.stream()
-                .filter(voter -> !handedOverTo.contains(voter))
+                .filter(voter -> !transferredTo.contains(voter))
                 .min(Comparator.comparing((ManagerId voter) -> voter.compareTo(self) < 0)
                         .thenComparing(Comparator.naturalOrder()))
                 .ifPresent(other -> {
-                    handOverNotBefore = nowMillis + limits.replaceAfterMillis();
-                    handedOverTo.add(other);
+                    transferNotBefore = nowMillis + limits.replaceAfterMillis();
+                    transferredTo.add(other);
                     LOG.warn("event=manager-steps-down reason=\"no server can reach it\" to={}", other);
                     CompletionStage<Void> unused = group.transferLeadership(other);
                 });

@@ -24,7 +24,7 @@ public record DriverLimits(
     private static final long SLOWEST_COPY_BYTES_PER_MILLI = 4 << 10;
 
     /** Usual values. */
-    public static final DriverLimits USUAL = new DriverLimits(1_000, 1_000, 30_000, 600_000, 10_000, 5_000, 1_000);
+    public static final DriverLimits DEFAULTS = new DriverLimits(1_000, 1_000, 30_000, 600_000, 10_000, 5_000, 1_000);
 
     /** @throws IllegalArgumentException if a number is below 1 */
     public DriverLimits {

@@ -198,11 +198,11 @@ public final class OperationDriver {
         boolean isDone = operation.order().kind() == OperationKind.TRANSFER_LEADER
                 ? leader.server().equals(operation.order().target())
                 : !leader.server().equals(operation.leaving());
-        return isDone ? new OperationAction.Advance(null) : handOver(leader);
+        return isDone ? new OperationAction.Advance(null) : transferLeadership(leader);
     }
 
     /** Rotates through the remaining voters, because the first one may be unable to win the election. */
-    private OperationAction handOver(LeaderObservation leader) {
+    private OperationAction transferLeadership(LeaderObservation leader) {
         if (!leader.isSettled() || leader.staged() != null) {
             return new OperationAction.Wait("the current voter change to finish");
         }
@@ -373,7 +373,7 @@ public final class OperationDriver {
             return overtaken(leader.fenceEpoch());
         }
         if (leader.server().equals(leaving)) {
-            return handOver(leader);
+            return transferLeadership(leader);
         }
         String unfit = flawOfRemoval(leader);
         return unfit != null

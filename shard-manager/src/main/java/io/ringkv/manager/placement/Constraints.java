@@ -88,7 +88,7 @@ public final class Constraints {
         };
     }
 
-    /** Whether one more replica of the shard may stand in the zone, its source being gone. */
+    /** Whether one more replica of the shard fits in the zone once the source replica is removed. */
     public boolean hasRoomInZone(int shard, int source, int zone) {
         return !heedsZones || layout.stayingInZone(shard, zone, source) < layout.zoneLimit(zone);
     }

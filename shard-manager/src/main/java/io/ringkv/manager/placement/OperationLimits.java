@@ -32,7 +32,7 @@ public record OperationLimits(
         long overheadMillis) {
 
     /** 2 per server; 8 per cluster and 8 transfers, or one for each 5 servers if that is more; 32 MiB/s, 5 s. */
-    public static final OperationLimits USUAL = new OperationLimits(2, 8, 8, 5, 32L << 20, 5_000);
+    public static final OperationLimits DEFAULTS = new OperationLimits(2, 8, 8, 5, 32L << 20, 5_000);
 
     private static final long MILLIS_PER_SECOND = 1_000;
 

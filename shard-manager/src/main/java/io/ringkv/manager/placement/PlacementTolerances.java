@@ -12,7 +12,7 @@ package io.ringkv.manager.placement;
 public record PlacementTolerances(int diskReservePercent, int loadPercent, long loadBytes) {
 
     /** 20 % of the disk, 25 % above average, 1 GiB. */
-    public static final PlacementTolerances USUAL = new PlacementTolerances(20, 25, 1L << 30);
+    public static final PlacementTolerances DEFAULTS = new PlacementTolerances(20, 25, 1L << 30);
 
     /** @throws IllegalArgumentException if a number is out of bounds */
     public PlacementTolerances {

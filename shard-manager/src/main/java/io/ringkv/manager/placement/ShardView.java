@@ -86,7 +86,7 @@ public record ShardView(
         return new ShardView(shard, voters, leader, dataBytes, operation, newHold, faults);
     }
 
-    /** The same shard with replicas of which this is wrong. */
+    /** Returns a copy with these replica faults. */
     public ShardView withFaults(ReplicaFaults newFaults) {
         return new ShardView(shard, voters, leader, dataBytes, operation, isOnHold, newFaults);
     }

@@ -18,7 +18,7 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.LoggedCommand;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
-import io.ringkv.raft.LeadershipHandover;
+import io.ringkv.raft.LeadershipTransfer;
 import io.ringkv.raft.ProposalException;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftMember;
@@ -90,7 +90,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
     private volatile ClusterState state = ClusterState.EMPTY;
     private volatile @Nullable GroupId group;
     private final MemberGroup members;
-    private final LeadershipHandover handover;
+    private final LeadershipTransfer transfer;
     private final CompletableFuture<CommittedLogGuard.Conflict> conflict = new CompletableFuture<>();
     private int endedLooks;
 
@@ -103,7 +103,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
         this.node = RaftNode.start(self.value(), settings, opened -> machine(opened, schedule, clock));
         node.onConflict((conflicting, found) -> conflict.complete(found));
         this.members = new RaftMemberGroup(self, this::division);
-        this.handover = new LeadershipHandover(clock, settings.electionTimeoutMaxMillis());
+        this.transfer = new LeadershipTransfer(clock, settings.electionTimeoutMaxMillis());
     }
 
     /**
@@ -355,7 +355,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
      * Looks after what happens without any entry: snapshots that are due, and whether Raft still runs; it may close itself
      * while the process lives on. To be called every second or so.
      */
-    public void tend() {
+    public void tick() {
         RaftDivision division = division();
         if (division == null) {
             return;
@@ -380,7 +380,7 @@ public final class ManagerRaft implements ClusterLog, AutoCloseable {
 
     /** Hands leadership to another member, if this one leads; waits for it, bounded. If none takes it they elect one later. */
     public void handLeadershipAway(long timeoutMillis) {
-        handover.run(Stream.ofNullable(division()).toList(), timeoutMillis);
+        transfer.run(Stream.ofNullable(division()).toList(), timeoutMillis);
     }
 
     @Nullable

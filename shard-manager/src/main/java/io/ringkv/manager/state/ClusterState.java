@@ -434,4 +434,10 @@ public record ClusterState(
                         .findFirst()
                         .orElse(null);
     }
+
+    /** The server's label, or its id if it is unknown. */
+    public String labelOf(ServerId server) {
+        RegisteredServer known = servers.get(server);
+        return known == null ? server.toString() : known.record().label();
+    }
 }

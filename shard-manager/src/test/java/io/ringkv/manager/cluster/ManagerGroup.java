@@ -68,7 +68,7 @@ final class ManagerGroup implements AutoCloseable {
     ManagerConfig config(int index) {
         ManagerConfig config = ManagerConfig.local(directory(index))
                 .withLiveness(LIVENESS)
-                .withMembers(RosterLimits.USUAL.withReplaceAfterMillis(1_500).withChangeMillis(15_000))
+                .withMembers(RosterLimits.DEFAULTS.withReplaceAfterMillis(1_500).withChangeMillis(15_000))
                 .withElectionTimeoutMillis(300, 600);
         return index < initialMembers ? config : config.withJoin(joinAddresses());
     }

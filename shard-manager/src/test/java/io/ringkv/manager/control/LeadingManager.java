@@ -40,7 +40,7 @@ abstract class LeadingManager {
     final MemoryLog log = new MemoryLog();
     final ShardMapPublisher maps = new ShardMapPublisher();
     final ControlSettings settings = new ControlSettings(
-            new LivenessLimits(TICK, 3_000, 10_000), 3, 2_000, 30_000, 4, 100, OperationSettings.USUAL);
+            new LivenessLimits(TICK, 3_000, 10_000), 3, 2_000, 30_000, 4, 100, OperationSettings.DEFAULTS);
     final Map<Integer, Server> servers = new TreeMap<>();
     long groups;
 

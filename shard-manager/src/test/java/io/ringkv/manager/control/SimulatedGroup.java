@@ -46,7 +46,7 @@ final class SimulatedGroup {
     private record Entry(long term, byte[] bytes) {}
 
     SimulatedGroup(String context, Random random) {
-        this(context, random, OperationSettings.USUAL);
+        this(context, random, OperationSettings.DEFAULTS);
     }
 
     SimulatedGroup(String context, Random random, OperationSettings operations) {

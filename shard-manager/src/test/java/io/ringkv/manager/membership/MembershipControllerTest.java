@@ -31,7 +31,7 @@ class MembershipControllerTest {
     private final MembershipController controller = new MembershipController(
             7,
             SELF,
-            RosterLimits.USUAL,
+            RosterLimits.DEFAULTS,
             200,
             group,
             (manager, act) -> CompletableFuture.completedFuture(null),
@@ -59,14 +59,14 @@ class MembershipControllerTest {
     void letsAnotherLeadNowAndThenWhenNoServerReachesIt() {
         group.mayTransfer = true;
         look(2, 3);
-        controller.handOverLeadership();
-        controller.handOverLeadership();
+        controller.transferLeadership();
+        controller.transferLeadership();
         assertThat(group.transfers).containsExactly(new ManagerId(2));
 
-        for (int i = 0; i < RosterLimits.USUAL.replaceAfterMillis() / 200; i++) {
+        for (int i = 0; i < RosterLimits.DEFAULTS.replaceAfterMillis() / 200; i++) {
             look(2, 3);
         }
-        controller.handOverLeadership();
+        controller.transferLeadership();
         assertThat(group.transfers)
                 .as("the first one did not take it")
                 .containsExactly(new ManagerId(2), new ManagerId(3));

@@ -22,9 +22,9 @@ class LargeCopyTest {
 
     @Test
     void givesALargeShardTheTimeItsCopyTakes() {
-        assertThat(DriverLimits.USUAL.addMillis(0)).isEqualTo(600_000);
-        assertThat(DriverLimits.USUAL.addMillis(4L << 20)).isEqualTo(601_024);
-        assertThat(DriverLimits.USUAL.addMillis(20L << 30)).isEqualTo(600_000 + 5_242_880);
+        assertThat(DriverLimits.DEFAULTS.addMillis(0)).isEqualTo(600_000);
+        assertThat(DriverLimits.DEFAULTS.addMillis(4L << 20)).isEqualTo(601_024);
+        assertThat(DriverLimits.DEFAULTS.addMillis(20L << 30)).isEqualTo(600_000 + 5_242_880);
     }
 
     @Test
@@ -62,7 +62,7 @@ class LargeCopyTest {
         shard.isStagedSilent = true;
 
         assertThat(next(0)).isInstanceOf(OperationAction.Wait.class);
-        assertThat(next(DriverLimits.USUAL.stepMillis()))
+        assertThat(next(DriverLimits.DEFAULTS.stepMillis()))
                 .isInstanceOfSatisfying(
                         OperationAction.Instruct.class,
                         act -> assertThat(act.instruction()).isInstanceOf(ReplicaInstruction.EndStaging.class));
@@ -89,7 +89,8 @@ class LargeCopyTest {
         ManagedShard known = Objects.requireNonNull(log.state().shards().get(SHARD));
         CommittedShardState committed =
                 new CommittedShardState(known.record().voters(), known.reservedEpoch(), Set.of());
-        return OperationDriver.next(operation(), committed, shard.observe(), elapsedMillis, false, DriverLimits.USUAL);
+        return OperationDriver.next(
+                operation(), committed, shard.observe(), elapsedMillis, false, DriverLimits.DEFAULTS);
     }
 
     private Operation operation() {

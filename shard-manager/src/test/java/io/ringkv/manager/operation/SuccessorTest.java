@@ -15,7 +15,7 @@ class SuccessorTest {
     private static final ServerId LEADER = new ServerId(2);
     private static final ServerId RESTARTED = new ServerId(3);
     private static final ServerId WELL = new ServerId(4);
-    private static final long LONG_MILLIS = DriverLimits.USUAL.stepMillis() - 1;
+    private static final long LONG_MILLIS = DriverLimits.DEFAULTS.stepMillis() - 1;
     private static final CommittedShardState COMMITTED =
             new CommittedShardState(List.of(LEADER, RESTARTED, WELL), 1, Set.of());
 
@@ -53,7 +53,7 @@ class SuccessorTest {
                 shard.observe(),
                 elapsedMillis,
                 false,
-                DriverLimits.USUAL);
+                DriverLimits.DEFAULTS);
     }
 
     private static void assertHandsOver(OperationAction act, ServerId successor) {

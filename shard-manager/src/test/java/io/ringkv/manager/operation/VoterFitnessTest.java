@@ -185,7 +185,7 @@ class VoterFitnessTest {
         for (int turn = 0; turn < MOST_TURNS && !operation.status().isOver(); turn++) {
             CommittedShardState committed = committed(voters, Math.max(shard.fenceEpoch, operation.epoch()));
             OperationAction act =
-                    OperationDriver.next(operation, committed, shard.observe(), 0, false, DriverLimits.USUAL);
+                    OperationDriver.next(operation, committed, shard.observe(), 0, false, DriverLimits.DEFAULTS);
             waitsFor = act.waitsFor();
             if (act instanceof OperationAction.Instruct instruct) {
                 shard.obey(operation, instruct);

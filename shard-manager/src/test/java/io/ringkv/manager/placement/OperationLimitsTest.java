@@ -50,7 +50,7 @@ class OperationLimitsTest {
         assertThat(growing.admit(proposals, seven)).as("nor do the silent").hasSize(3);
         assertThat(growing.admit(List.of(transfer(1, 2), transfer(2, 2), transfer(3, 2)), nine))
                 .hasSize(3);
-        assertThat(OperationLimits.USUAL.changesAtOnce(nine))
+        assertThat(OperationLimits.DEFAULTS.changesAtOnce(nine))
                 .as("a small cluster")
                 .isEqualTo(8);
     }

@@ -28,7 +28,7 @@ final class PlannerMeasurements {
     private static final int ZONES = 5;
     private static final int REPLICAS = 3;
     private static final long SHARD_BYTES = 1L << 30;
-    private static final OperationLimits LIMITS = OperationLimits.USUAL;
+    private static final OperationLimits LIMITS = OperationLimits.DEFAULTS;
 
     /** As few operations at once as in a small cluster, to compare. */
     private static final OperationLimits NARROW_LIMITS = LIMITS.withCounts(

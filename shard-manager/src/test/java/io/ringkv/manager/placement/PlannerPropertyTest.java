@@ -48,7 +48,7 @@ class PlannerPropertyTest {
 
     /** Data is rebalanced for its own sake, and would add moves. */
     private static PlacementView withoutLoad(PlacementView view) {
-        return new PlacementView(view.servers(), view.shards(), view.replicationFactor(), PlacementTolerances.USUAL);
+        return new PlacementView(view.servers(), view.shards(), view.replicationFactor(), PlacementTolerances.DEFAULTS);
     }
 
     /** Chance decides what starts first and what does not come off at once; the number of copies does not depend on it. */

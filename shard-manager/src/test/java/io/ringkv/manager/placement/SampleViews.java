@@ -42,7 +42,7 @@ public final class SampleViews {
                         .toList(),
                 List.of(shards),
                 replicationFactor,
-                PlacementTolerances.USUAL);
+                PlacementTolerances.DEFAULTS);
     }
 
     public static PlacementView with(PlacementView view, int number, UnaryOperator<ServerView> change) {

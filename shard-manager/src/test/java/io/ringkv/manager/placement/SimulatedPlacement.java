@@ -75,7 +75,7 @@ public final class SimulatedPlacement {
         for (PlacedShard shard : FirstPlacement.place(ids, replicationFactor, candidates)) {
             placed.add(ShardView.quiet(shard.shard(), shard.voters(), shard.firstLeader(), bytes.getAsLong()));
         }
-        return new PlacementView(servers, placed, replicationFactor, PlacementTolerances.USUAL);
+        return new PlacementView(servers, placed, replicationFactor, PlacementTolerances.DEFAULTS);
     }
 
     public static ServerView server(int number, String zone) {

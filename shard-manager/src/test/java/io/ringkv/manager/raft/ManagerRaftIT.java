@@ -211,7 +211,7 @@ class ManagerRaftIT {
                     .satisfies(failure -> assertThat(failure.code()).isEqualTo(ErrorCode.LOG_ENTRY_UNKNOWN))
                     .satisfies(failure -> assertThat(failure).hasMessageContaining("format 99 (known: 1)"));
             assertThat(raft.leadership().isLeader()).isFalse();
-            raft.tend();
+            raft.tick();
         }
     }
 

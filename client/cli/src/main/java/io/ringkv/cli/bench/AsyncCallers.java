@@ -50,12 +50,12 @@ final class AsyncCallers {
     Result run(List<RingKvClient> clients, int callers, long warmUpMillis, long measureMillis, long seed)
             throws InterruptedException {
         SplittableRandom seeds = new SplittableRandom(seed);
-        List<Caller> all = new ArrayList<>();
+        List<BenchCaller> all = new ArrayList<>();
         for (int i = 0; i < callers; i++) {
             RingKvClient client = clients.get(i % clients.size());
-            all.add(new Caller(Target.of(client), data, workload, tally, () -> stopped, seeds.split()));
+            all.add(new BenchCaller(Target.of(client), data, workload, tally, () -> stopped, seeds.split()));
         }
-        all.forEach(Caller::runAsync);
+        all.forEach(BenchCaller::runAsync);
         TimeUnit.MILLISECONDS.sleep(warmUpMillis);
         Map<ErrorCode, Long> failures = new TreeMap<>(tally.next().failures());
         long startedNanos = System.nanoTime();

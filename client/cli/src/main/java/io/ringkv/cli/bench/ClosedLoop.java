@@ -19,7 +19,7 @@ public final class ClosedLoop implements AutoCloseable {
     private final CallerStyle style;
     private final ProcessCpu servers;
     private final Tally tally = new Tally();
-    private final List<Caller> callers = new ArrayList<>();
+    private final List<BenchCaller> callers = new ArrayList<>();
     private volatile boolean stopped;
 
     /** The activity that a measurement spans. */
@@ -49,13 +49,13 @@ public final class ClosedLoop implements AutoCloseable {
         this.servers = servers;
         SplittableRandom seeds = new SplittableRandom(seed);
         for (int i = 0; i < number; i++) {
-            callers.add(
-                    new Caller(targets.get(i % targets.size()), data, workload, tally, () -> stopped, seeds.split()));
+            callers.add(new BenchCaller(
+                    targets.get(i % targets.size()), data, workload, tally, () -> stopped, seeds.split()));
         }
         callers.forEach(this::start);
     }
 
-    private void start(Caller caller) {
+    private void start(BenchCaller caller) {
         if (style == CallerStyle.ASYNC) {
             caller.runAsync();
             return;

@@ -4,6 +4,7 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Table;
 import io.ringkv.cli.status.InspectCommand;
+import io.ringkv.cli.status.RingAt;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.shardmap.ShardMap;
 import java.util.LinkedHashMap;

@@ -43,7 +43,7 @@ final class Interpreter {
     private static final Set<String> IN_TRANSACTION = Set.of("get", "mget", "put", "del", "cas", "incr", "help");
 
     private final CliContext context;
-    private final Connection connection;
+    private final ShellConnection connection;
     private final List<String> defaults;
     private final boolean inputIsFree;
     private final NoInput noInput = new NoInput();
@@ -54,7 +54,7 @@ final class Interpreter {
     private boolean hasQuit;
 
     /** @param inputIsFree whether commands may read standard input, because the shell does not */
-    Interpreter(CliContext context, Connection connection, List<String> defaults, boolean inputIsFree) {
+    Interpreter(CliContext context, ShellConnection connection, List<String> defaults, boolean inputIsFree) {
         this.context = context;
         this.connection = connection;
         this.defaults = defaults;
@@ -195,7 +195,7 @@ final class Interpreter {
     /** A command gets its own client if it names another cluster or user, or wants several, as benchmarks do. */
     private RingKvClient client(ClientOptions options) {
         TransactionClient transaction = connection.transaction();
-        if (Connection.endpointsOf(options).equals(connection.endpoints())
+        if (ShellConnection.endpointsOf(options).equals(connection.endpoints())
                 && options.tls().equals(connection.tls())
                 && options.credentials().equals(connection.credentials())
                 && options.eventLoops().isEmpty()) {

@@ -26,7 +26,7 @@ final class Prompt {
 
     private final Terminal terminal;
     private final Supplier<Interpreter> interpreters;
-    private final Connection connection;
+    private final ShellConnection connection;
     private final LineReader reader;
     private Interpreter interpreter;
     private volatile CountDownLatch endOrInterrupt = new CountDownLatch(0);
@@ -34,7 +34,7 @@ final class Prompt {
     Prompt(
             Terminal terminal,
             Supplier<Interpreter> interpreters,
-            Connection connection,
+            ShellConnection connection,
             Map<String, String> environment) {
         this.terminal = terminal;
         this.interpreters = interpreters;

@@ -22,12 +22,12 @@ public final class Shell {
     static final int LINE_CHARS_MAX = 4 << 20;
 
     private final CliContext context;
-    private final Connection connection;
+    private final ShellConnection connection;
     private final List<String> defaults;
     private boolean afterCarriageReturn;
 
     /** @param defaults options, such as {@code --output=json}, for every command that has them */
-    public Shell(CliContext context, Connection connection, List<String> defaults) {
+    public Shell(CliContext context, ShellConnection connection, List<String> defaults) {
         this.context = context;
         this.connection = connection;
         this.defaults = List.copyOf(defaults);

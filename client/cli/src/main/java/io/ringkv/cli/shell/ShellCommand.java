@@ -41,7 +41,8 @@ public final class ShellCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) throws IOException, InterruptedException {
-        try (Connection connection = new Connection(context().connector(), clientOptions(), client, timeout())) {
+        try (ShellConnection connection =
+                new ShellConnection(context().connector(), clientOptions(), client, timeout())) {
             Shell shell = new Shell(context(), connection, inherited());
             return commands == null ? shell.runInput(console, Syntax.LINES) : shell.run(commands, Syntax.SEMICOLONS);
         }

@@ -29,9 +29,9 @@ final class ShellCompleter implements Completer {
     private static final Pattern PLAIN_KEY = Pattern.compile("[^-'\"\\p{C}\\p{Z}][^\\p{C}\\p{Z}]*");
 
     private final CommandSpec root;
-    private final Connection connection;
+    private final ShellConnection connection;
 
-    ShellCompleter(CommandSpec root, Connection connection) {
+    ShellCompleter(CommandSpec root, ShellConnection connection) {
         this.root = root;
         this.connection = connection;
     }

@@ -55,9 +55,9 @@ final class ShellWords {
             Tab completes, Ctrl-R searches the history, and Ctrl-C cancels a command.""";
 
     private final Interpreter interpreter;
-    private final Connection connection;
+    private final ShellConnection connection;
 
-    ShellWords(Interpreter interpreter, Connection connection) {
+    ShellWords(Interpreter interpreter, ShellConnection connection) {
         this.interpreter = interpreter;
         this.connection = connection;
     }

@@ -2,7 +2,6 @@ package io.ringkv.cli.status;
 
 import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Table;
-import io.ringkv.cli.ring.RingAt;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.ShardStatus;
 import java.util.Comparator;

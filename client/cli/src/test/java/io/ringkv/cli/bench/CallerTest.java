@@ -28,7 +28,7 @@ final class CallerTest {
                 });
         AtomicInteger asked = new AtomicInteger();
         Tally tally = new Tally();
-        Caller caller = new Caller(
+        BenchCaller caller = new BenchCaller(
                 Target.of(full),
                 new BenchData(10, 16, 8),
                 Workload.PUT,

@@ -203,8 +203,8 @@ final class PromptTest {
                     false,
                     options -> client,
                     false);
-            Connection connection =
-                    new Connection(context.connector(), ClientOptions.builder(), client, Duration.ofSeconds(5));
+            ShellConnection connection =
+                    new ShellConnection(context.connector(), ClientOptions.builder(), client, Duration.ofSeconds(5));
             shell = new FutureTask<>(() -> {
                 new Shell(context, connection, List.of()).prompt(terminal).run();
                 return true;

@@ -273,8 +273,8 @@ final class ShellScriptTest {
                 false,
                 false,
                 wanted -> {
-                    connections.add(Connection.endpointsOf(wanted));
-                    return cluster(Connection.endpointsOf(wanted));
+                    connections.add(ShellConnection.endpointsOf(wanted));
+                    return cluster(ShellConnection.endpointsOf(wanted));
                 },
                 false);
         List<String> words = new ArrayList<>(List.of("shell", "--endpoints", FIRST));

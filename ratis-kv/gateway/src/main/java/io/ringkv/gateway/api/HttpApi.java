@@ -68,14 +68,14 @@ public final class HttpApi {
     }
 
     /** A route whose variable is the argument with this name. */
-    private static Handler withPath(String name, BiFunction<Fields, Store, Operation> reader) {
+    private static Handler withPath(String name, BiFunction<Fields, Store, ApiOperation> reader) {
         return request -> run(request, Fields.ofQuery(request).with(name, request.decodedVariable()), reader);
     }
 
     private static CompletableFuture<Response> run(
-            Request request, Fields fields, BiFunction<Fields, Store, Operation> reader) {
+            Request request, Fields fields, BiFunction<Fields, Store, ApiOperation> reader) {
         refuseConditions(request);
-        Operation operation = reader.apply(fields, request.store());
+        ApiOperation operation = reader.apply(fields, request.store());
         fields.end();
         if (!operation.isRead() && idempotencyKeyOf(request) != null) {
             throw Failures.invalid("Idempotency-Key applies only to /v1/kv/, /v1/increment/ and /v1/batch");

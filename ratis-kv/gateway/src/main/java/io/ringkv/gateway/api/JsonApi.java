@@ -51,12 +51,12 @@ final class JsonApi {
         return write.kind() == Write.Kind.PUT ? write.expiring(JsonLeases.expiryOf(fields)) : write;
     }
 
-    static Operation deletePrefix(Fields fields, Store store) {
+    static ApiOperation deletePrefix(Fields fields, Store store) {
         Bytes prefix = fields.requiredBytes("prefix", "prefixEncoding");
         if (prefix.isEmpty()) {
             throw Failures.invalid("The prefix is empty, which would delete all keys");
         }
-        return new Operation(
+        return new ApiOperation(
                 List.of(),
                 false,
                 memory -> store.deletePrefix(prefix, memory).thenApply(count -> Json.document("deleted", count)));

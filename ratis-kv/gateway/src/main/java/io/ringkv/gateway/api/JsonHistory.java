@@ -19,14 +19,14 @@ final class JsonHistory {
 
     private JsonHistory() {}
 
-    static Operation history(Fields fields, Store store) {
+    static ApiOperation history(Fields fields, Store store) {
         Bytes key = JsonApi.keyOf(fields);
         long limit = Objects.requireNonNullElse(fields.number("limit"), CHANGES_DEFAULT);
         if (limit < 1 || limit > CHANGES_MAX) {
             throw fields.invalid("limit", "must be 1 to " + CHANGES_MAX);
         }
         long before = Objects.requireNonNullElse(fields.revision("before"), 0L);
-        return new Operation(
+        return new ApiOperation(
                 List.of(key),
                 true,
                 memory -> store.history(key, (int) limit, before, memory).thenCompose(page -> {

@@ -41,9 +41,9 @@ final class JsonLeases {
         return LeaseId.parse(text);
     }
 
-    static Operation ttl(Fields fields, Store store) {
+    static ApiOperation ttl(Fields fields, Store store) {
         Bytes key = JsonApi.keyOf(fields);
-        return new Operation(
+        return new ApiOperation(
                 List.of(key),
                 true,
                 memory -> store.expiry(key).thenApply(found -> {
@@ -56,36 +56,36 @@ final class JsonLeases {
                 }));
     }
 
-    static Operation grant(Fields fields, Store store) {
+    static ApiOperation grant(Fields fields, Store store) {
         Duration ttl = Objects.requireNonNullElse(fields.duration("ttl"), Leases.DEFAULT_TTL);
-        return new Operation(
+        return new ApiOperation(
                 List.of(),
                 false,
                 memory -> store.leases().grant(ttl).thenApply(id -> describe(id, ttl, Json.document())));
     }
 
-    static Operation renew(Fields fields, Store store) {
+    static ApiOperation renew(Fields fields, Store store) {
         LeaseId id = idOf(fields, fields.text("lease"));
-        return new Operation(
+        return new ApiOperation(
                 List.of(),
                 false,
                 memory -> store.leases().renew(id).thenApply(ttl -> describe(id, ttl, Json.document())));
     }
 
-    static Operation revoke(Fields fields, Store store) {
+    static ApiOperation revoke(Fields fields, Store store) {
         LeaseId id = idOf(fields, fields.text("lease"));
-        return new Operation(
+        return new ApiOperation(
                 List.of(),
                 false,
                 memory -> store.leases().revoke(id).thenApply(existed -> Json.document("existed", existed)));
     }
 
-    static Operation list(Fields fields, Store store) {
+    static ApiOperation list(Fields fields, Store store) {
         String cursor = Objects.requireNonNullElse(fields.text("cursor"), "");
         if (!cursor.matches("|[0-9a-f]{32}")) {
             throw fields.invalid("cursor", "is not the cursor of an earlier page");
         }
-        return new Operation(List.of(), true, memory -> store.leases().list().thenApply(all -> page(all, cursor)));
+        return new ApiOperation(List.of(), true, memory -> store.leases().list().thenApply(all -> page(all, cursor)));
     }
 
     private static Map<String, Object> page(List<LeaseStatus> all, String cursor) {

@@ -10,8 +10,8 @@ import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.kv.Write;
-import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.LineReader;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.Reservation;
@@ -51,22 +51,22 @@ public final class JsonLinesProtocol implements Protocol {
     }
 
     @Override
-    public @Nullable Call next(ByteBuf input, boolean ended) {
+    public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
         String line = lines.next(input, ended);
         if (line == null) {
             return null;
         } else if (line.isBlank()) {
-            return Call.of(new byte[0]);
+            return GatewayCall.of(new byte[0]);
         }
         Object id = null;
         try {
             Fields fields = Fields.ofObject(Json.parse(Bytes.wrap(line.getBytes(StandardCharsets.ISO_8859_1))));
             id = idOf(fields);
-            Operation operation = operationOf(fields);
+            ApiOperation operation = operationOf(fields);
             fields.end();
             return new Exchange(operation, id);
         } catch (RingKvException e) {
-            return Call.of(encode(Json.error(e), id));
+            return GatewayCall.of(encode(Json.error(e), id));
         }
     }
 
@@ -80,7 +80,7 @@ public final class JsonLinesProtocol implements Protocol {
         throw fields.invalid("id", "must be a whole number or a string of at most " + ID_CHARS_MAX + " characters");
     }
 
-    private Operation operationOf(Fields fields) {
+    private ApiOperation operationOf(Fields fields) {
         String name = Objects.requireNonNullElse(fields.text("op"), "");
         if (!OPERATIONS.contains(name)) {
             throw fields.invalid("op", "must be " + String.join(", ", OPERATIONS) + "; a watch needs HTTP");
@@ -92,7 +92,7 @@ public final class JsonLinesProtocol implements Protocol {
             case "get" -> {
                 Bytes key = JsonApi.keyOf(fields);
                 Supplier<CompletableFuture<KeyValue>> read = api.getOf(key, fields);
-                yield new Operation(
+                yield new ApiOperation(
                         List.of(key),
                         true,
                         memory -> read.get().thenApply(entry -> JsonApi.describe(entry, true, Json.document())));
@@ -100,7 +100,7 @@ public final class JsonLinesProtocol implements Protocol {
             case "put", "delete", "increment" -> {
                 Write write = JsonApi.expiringWriteOf(name, fields);
                 String once = fields.text("idempotencyKey");
-                yield new Operation(
+                yield new ApiOperation(
                         List.of(write.key()),
                         false,
                         memory -> store.write(write, once).thenApply(written -> JsonApi.describe(write, written)));
@@ -108,14 +108,14 @@ public final class JsonLinesProtocol implements Protocol {
             case "batch" -> {
                 List<Write> writes = JsonApi.batchOf(fields);
                 String once = fields.text("idempotencyKey");
-                yield new Operation(
+                yield new ApiOperation(
                         writes.stream().map(Write::key).toList(),
                         false,
                         memory -> store.batch(writes, once).thenApply(JsonApi::describe));
             }
             case "scan" -> {
                 ScanRequest scan = JsonApi.scanOf(fields);
-                yield new Operation(List.of(), true, memory -> api.scan(scan, memory));
+                yield new ApiOperation(List.of(), true, memory -> api.scan(scan, memory));
             }
             case "txn" -> JsonTransaction.of(fields, store);
             case "deletePrefix" -> JsonApi.deletePrefix(fields, store);
@@ -125,14 +125,15 @@ public final class JsonLinesProtocol implements Protocol {
             case "renew" -> JsonLeases.renew(fields, store);
             case "revoke" -> JsonLeases.revoke(fields, store);
             case "leases" -> JsonLeases.list(fields, store);
-            case "status" -> new Operation(List.of(), true, memory -> api.status());
-            case "ping" -> new Operation(List.of(), true, memory -> CompletableFuture.completedFuture(Json.document()));
+            case "status" -> new ApiOperation(List.of(), true, memory -> api.status());
+            case "ping" ->
+                new ApiOperation(List.of(), true, memory -> CompletableFuture.completedFuture(Json.document()));
             default -> throw new IllegalStateException("operation: " + name);
         };
     }
 
     /** It has no keys, so it runs after all earlier requests, and the next one is read only after it. */
-    private Operation signIn(Fields fields) {
+    private ApiOperation signIn(Fields fields) {
         String token = fields.text("token");
         String user = fields.text("user");
         String password = fields.text("password");
@@ -144,7 +145,7 @@ public final class JsonLinesProtocol implements Protocol {
         } else {
             throw Failures.invalid("The operation auth needs either token, or user and password");
         }
-        return new Operation(
+        return new ApiOperation(
                 List.of(), false, memory -> login.signIn(header, "JSON auth").thenApply(done -> Json.document()));
     }
 
@@ -160,7 +161,8 @@ public final class JsonLinesProtocol implements Protocol {
         return Json.line(document);
     }
 
-    private record Exchange(Operation operation, @Nullable Object id) implements Call {
+    private record Exchange(
+            ApiOperation operation, @Nullable Object id) implements GatewayCall {
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return CompletableFuture.completedFuture(memory)

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class JsonTransaction {
     private JsonTransaction() {}
 
-    static Operation of(Fields fields, Store store) {
+    static ApiOperation of(Fields fields, Store store) {
         if (fields.text("idempotencyKey") != null) {
             throw idempotencyRefusal();
         }
@@ -39,7 +39,7 @@ final class JsonTransaction {
         FencingToken guard = guardOf(fields);
         List<Bytes> keys = new ArrayList<>(guard == null ? List.of() : List.of(guard.lock()));
         steps.forEach(step -> keys.addAll(step.keys()));
-        return new Operation(
+        return new ApiOperation(
                 keys,
                 false,
                 memory -> store.transact(steps, guard, memory).thenApply(results -> Json.document("results", results)));

@@ -18,8 +18,8 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.kv.Login;
-import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.Reservation;
 import java.io.ByteArrayOutputStream;
@@ -72,16 +72,16 @@ public final class HttpProtocol implements Protocol {
     }
 
     @Override
-    public @Nullable Call next(ByteBuf input, boolean ended) {
+    public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
         if (stream != null) {
             return nextPiece(stream, ended);
         } else if (hasLastResponse) {
-            return Call.last(new byte[0]);
+            return GatewayCall.last(new byte[0]);
         }
         while (input.isReadable()) {
             int before = input.readableBytes();
             List<Object> parts = decoder.step(input);
-            Call call = null;
+            GatewayCall call = null;
             try {
                 for (Object part : parts) {
                     call = take((HttpObject) part);
@@ -97,9 +97,9 @@ public final class HttpProtocol implements Protocol {
     }
 
     /** Each piece is a call, so the connection asks for it only when it has room. A client that stops sending has left. */
-    private Call nextPiece(BodyStream open, boolean inputEnded) {
+    private GatewayCall nextPiece(BodyStream open, boolean inputEnded) {
         if (open.hasEnded() || inputEnded) {
-            return Call.last(isChunked ? chunk(new byte[0]) : new byte[0]);
+            return GatewayCall.last(isChunked ? chunk(new byte[0]) : new byte[0]);
         }
         return memory -> open.next(memory).thenApply(piece -> isChunked && piece.length > 0 ? chunk(piece) : piece);
     }
@@ -114,7 +114,7 @@ public final class HttpProtocol implements Protocol {
                 .array();
     }
 
-    private @Nullable Call take(HttpObject part) {
+    private @Nullable GatewayCall take(HttpObject part) {
         if (part.decoderResult().isFailure()) {
             throw unreadable(part.decoderResult().cause());
         }
@@ -125,7 +125,7 @@ public final class HttpProtocol implements Protocol {
             if (!coding.isEmpty() && !coding.equalsIgnoreCase("chunked")) {
                 throw Failures.invalid("The Transfer-Encoding " + Failures.quoted(coding) + " is not chunked");
             }
-            return HttpUtil.is100ContinueExpected(request) ? Call.of(CONTINUE) : null;
+            return HttpUtil.is100ContinueExpected(request) ? GatewayCall.of(CONTINUE) : null;
         }
         ByteBuf content = ((HttpContent) part).content();
         checkBody((long) body.size() + content.readableBytes());
@@ -133,7 +133,7 @@ public final class HttpProtocol implements Protocol {
         if (!(part instanceof LastHttpContent)) {
             return null;
         }
-        Call call = new Exchange(Objects.requireNonNull(head), Bytes.wrap(body.toByteArray()));
+        GatewayCall call = new Exchange(Objects.requireNonNull(head), Bytes.wrap(body.toByteArray()));
         head = null;
         body = new ByteArrayOutputStream(0);
         return call;
@@ -199,7 +199,7 @@ public final class HttpProtocol implements Protocol {
         }
     }
 
-    private final class Exchange implements Call {
+    private final class Exchange implements GatewayCall {
         private final HttpRequest request;
         private final Bytes content;
 

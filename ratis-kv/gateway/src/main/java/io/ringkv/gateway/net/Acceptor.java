@@ -50,7 +50,7 @@ public final class Acceptor implements AutoCloseable {
     private final int depth;
     private final ProcessTls tls;
     private final List<Channel> sockets = new CopyOnWriteArrayList<>();
-    private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
+    private final Set<GatewayConnection> connections = ConcurrentHashMap.newKeySet();
 
     /**
      * Opens no port yet.
@@ -102,7 +102,7 @@ public final class Acceptor implements AutoCloseable {
 
     /** Every connection of every port is set up here. */
     private void accept(Channel channel, Protocol protocol, AtomicInteger open) {
-        Connection connection = new Connection(channel, protocol, memory, depth);
+        GatewayConnection connection = new GatewayConnection(channel, protocol, memory, depth);
         channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 2_048, READ_BYTES_MAX));
         channel.pipeline().addLast(connection);
         connections.add(connection);
@@ -131,8 +131,8 @@ public final class Acceptor implements AutoCloseable {
     }
 
     private void drain(CompletableFuture<@Nullable Void> drained) {
-        connections.forEach(Connection::finish);
-        if (drained.isDone() || connections.stream().noneMatch(Connection::isBusy)) {
+        connections.forEach(GatewayConnection::finish);
+        if (drained.isDone() || connections.stream().noneMatch(GatewayConnection::isBusy)) {
             drained.complete(null);
         } else {
             var unused = serving.next().schedule(() -> drain(drained), DRAIN_CHECK_MILLIS, TimeUnit.MILLISECONDS);

@@ -63,7 +63,7 @@ final class Pipeline {
         return !slots.isEmpty() && slots.getFirst().postponed;
     }
 
-    void add(Call call, long requestBytes) {
+    void add(GatewayCall call, long requestBytes) {
         Slot slot = new Slot(call, requestBytes + CALL_BYTES);
         for (Bytes key : slot.keys) {
             Slot earlier = lastByKey.put(key, slot);
@@ -122,7 +122,7 @@ final class Pipeline {
     }
 
     private final class Slot implements Reservation {
-        final Call call;
+        final GatewayCall call;
         final List<Bytes> keys;
         final long requestBytes;
         final List<Slot> followers = new ArrayList<>(0);
@@ -134,7 +134,7 @@ final class Pipeline {
         boolean postponed;
         byte @Nullable [] reply;
 
-        Slot(Call call, long requestBytes) {
+        Slot(GatewayCall call, long requestBytes) {
             this.call = call;
             this.keys = call.keys();
             this.requestBytes = requestBytes;

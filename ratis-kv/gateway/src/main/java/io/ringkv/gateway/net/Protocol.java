@@ -16,7 +16,7 @@ public interface Protocol {
      * @throws RingKvException if the input cannot be read any further; the connection is closed after the refusal
      */
     @Nullable
-    Call next(ByteBuf input, boolean ended);
+    GatewayCall next(ByteBuf input, boolean ended);
 
     /** Called before any input. */
     default void open(Channel channel) {}

@@ -7,7 +7,7 @@ import io.ringkv.client.ScanRequest;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Store;
-import io.ringkv.gateway.net.Call;
+import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Reservation;
 import java.math.BigInteger;
 import java.util.ArrayList;
@@ -56,7 +56,7 @@ final class KeyScan {
         return new Cursor(login.caller().claim().user(), number);
     }
 
-    Call count(Command command) {
+    GatewayCall count(Command command) {
         command.expect(0, 0);
         return memory -> {
             AtomicLong count = new AtomicLong();
@@ -65,7 +65,7 @@ final class KeyScan {
         };
     }
 
-    Call scan(Command command) {
+    GatewayCall scan(Command command) {
         String cursor = command.expect(1, Integer.MAX_VALUE).argument(0).toUtf8();
         if (!CURSOR.matcher(cursor).matches()) {
             throw new Command.Refusal("ERR invalid cursor");
@@ -84,7 +84,7 @@ final class KeyScan {
         if (count < 1) {
             throw new Command.Refusal("ERR syntax error");
         } else if (isOtherType) {
-            return Call.of(reply(0, List.of()));
+            return GatewayCall.of(reply(0, List.of()));
         }
         // A page has one key more than is returned, which becomes the cursor.
         int entries = (int) Math.min(count, Limits.MAX_SCAN_PAGE_ENTRIES - 1) + 1;

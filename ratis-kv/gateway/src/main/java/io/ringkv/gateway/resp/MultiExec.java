@@ -9,8 +9,8 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.kv.TransactionView;
-import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.GatewayCall;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -96,9 +96,9 @@ final class MultiExec {
         return Resp.OK;
     }
 
-    Call watch(Command command) {
+    GatewayCall watch(Command command) {
         if (open) {
-            return Call.of(Resp.error("ERR WATCH inside MULTI is not allowed"));
+            return GatewayCall.of(Resp.error("ERR WATCH inside MULTI is not allowed"));
         }
         command.expect(1, Integer.MAX_VALUE);
         boolean missedEarlier = missedWatch;
@@ -119,15 +119,15 @@ final class MultiExec {
         });
     }
 
-    Call exec(Resp resp) {
+    GatewayCall exec(Resp resp) {
         if (!open) {
-            return Call.of(Resp.error("ERR EXEC without MULTI"));
+            return GatewayCall.of(Resp.error("ERR EXEC without MULTI"));
         } else if (aborted || missedWatch) {
             byte[] reply = aborted
                     ? Resp.error("EXECABORT Transaction discarded because of previous errors.")
                     : resp.nullArray();
             reset();
-            return Call.of(reply);
+            return GatewayCall.of(reply);
         }
         Map<Bytes, Long> expected = Map.copyOf(watched);
         Step<byte[]> check =

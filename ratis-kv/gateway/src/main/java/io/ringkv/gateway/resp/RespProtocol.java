@@ -9,8 +9,8 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
-import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.rpc.support.Secrets;
 import java.time.InstantSource;
@@ -81,19 +81,19 @@ public final class RespProtocol implements Protocol {
     }
 
     @Override
-    public @Nullable Call next(ByteBuf input, boolean ended) {
+    public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
         List<Bytes> words = reader.next(input, ended);
         if (words == null) {
             return null;
         }
         try {
-            return words.isEmpty() ? Call.of(new byte[0]) : callOf(Command.of(words), words.get(0));
+            return words.isEmpty() ? GatewayCall.of(new byte[0]) : callOf(Command.of(words), words.get(0));
         } catch (Command.Refusal e) {
             transaction.refused();
-            return Call.of(Resp.error(String.valueOf(e.getMessage())));
+            return GatewayCall.of(Resp.error(String.valueOf(e.getMessage())));
         } catch (RingKvException e) {
             transaction.refused();
-            return Call.of(refusal(e));
+            return GatewayCall.of(refusal(e));
         }
     }
 
@@ -125,28 +125,28 @@ public final class RespProtocol implements Protocol {
         }
     }
 
-    private Call callOf(Command command, Bytes typed) {
+    private GatewayCall callOf(Command command, Bytes typed) {
         admit(command, typed);
         return switch (command.name()) {
-            case "QUIT" -> Call.last(Resp.OK);
+            case "QUIT" -> GatewayCall.last(Resp.OK);
             case "WATCH" -> transaction.watch(command);
             case "MULTI", "EXEC", "DISCARD" -> control(command.expect(0, 0));
             default ->
                 transaction.isOpen()
-                        ? Call.of(transaction.add(command, queued(command, typed)))
+                        ? GatewayCall.of(transaction.add(command, queued(command, typed)))
                         : immediate(command, typed);
         };
     }
 
-    private Call control(Command command) {
+    private GatewayCall control(Command command) {
         return switch (command.name()) {
-            case "MULTI" -> Call.of(transaction.multi());
+            case "MULTI" -> GatewayCall.of(transaction.multi());
             case "EXEC" -> transaction.exec(resp);
-            default -> Call.of(transaction.discard());
+            default -> GatewayCall.of(transaction.discard());
         };
     }
 
-    private Call immediate(Command command, Bytes typed) {
+    private GatewayCall immediate(Command command, Bytes typed) {
         return switch (command.name()) {
             case "GET" -> strings.get(command, resp);
             case "SET", "SETEX", "PSETEX" -> strings.set(SetCommand.of(command, clock), resp);
@@ -160,7 +160,7 @@ public final class RespProtocol implements Protocol {
             case "DBSIZE" -> scans.count(command);
             default -> {
                 Step<byte[]> step = CommandSteps.of(command, resp, clock);
-                yield step == null ? Call.of(answer(command, typed)) : strings.atomically(step);
+                yield step == null ? GatewayCall.of(answer(command, typed)) : strings.atomically(step);
             }
         };
     }
@@ -213,7 +213,7 @@ public final class RespProtocol implements Protocol {
                 true);
     }
 
-    private Call auth(Command command) {
+    private GatewayCall auth(Command command) {
         int last = command.arguments().size() - 1;
         String user = last == 0 ? DEFAULT_USER : command.argument(0).toUtf8();
         return signIn(authorization(user, command.argument(last)), "RESP AUTH", () -> Resp.OK);
@@ -228,7 +228,7 @@ public final class RespProtocol implements Protocol {
     }
 
     /** The call has no keys, so it runs after all earlier commands, and the next one is read only after it. */
-    private Call signIn(String authorization, String action, Supplier<byte[]> success) {
+    private GatewayCall signIn(String authorization, String action, Supplier<byte[]> success) {
         return memory -> login.signIn(authorization, action).handle((done, failure) -> {
             if (failure != null && Failures.of(failure).code() != ErrorCode.UNAUTHENTICATED) {
                 throw Failures.of(failure);
@@ -239,7 +239,7 @@ public final class RespProtocol implements Protocol {
         });
     }
 
-    private Call hello(Command command) {
+    private GatewayCall hello(Command command) {
         int count = command.arguments().size();
         long version = count > 0 ? command.integer(0) : resp == Resp.V2 ? 2 : 3;
         if (version != 2 && version != 3) {
@@ -268,11 +268,12 @@ public final class RespProtocol implements Protocol {
             if (e.code() != ErrorCode.UNAUTHENTICATED) {
                 throw e;
             }
-            return Call.of(Resp.error("NOAUTH HELLO must be called with the client already authenticated, otherwise"
-                    + " the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP"
-                    + " protocol version at the same time"));
+            return GatewayCall.of(
+                    Resp.error("NOAUTH HELLO must be called with the client already authenticated, otherwise"
+                            + " the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP"
+                            + " protocol version at the same time"));
         }
-        return Call.of(greet(version, chosen));
+        return GatewayCall.of(greet(version, chosen));
     }
 
     private byte[] greet(long version, Optional<Bytes> newName) {

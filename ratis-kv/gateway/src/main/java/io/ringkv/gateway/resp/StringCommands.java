@@ -10,8 +10,8 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.kv.Write;
-import io.ringkv.gateway.net.Call;
 import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Reservation;
 import java.util.List;
 import java.util.Optional;
@@ -40,7 +40,7 @@ final class StringCommands {
 
     private final Store store;
 
-    private record KeysCall(List<Bytes> keys, Call call) implements Call {
+    private record KeysCall(List<Bytes> keys, GatewayCall call) implements GatewayCall {
         @Override
         public CompletableFuture<byte[]> run(Reservation memory) {
             return call.run(memory);
@@ -67,18 +67,18 @@ final class StringCommands {
         this.store = store;
     }
 
-    Call get(Command command, Resp resp) {
+    GatewayCall get(Command command, Resp resp) {
         return new Get(command.expect(1, 1).key(), resp);
     }
 
     /** Runs a command as a transaction of its own. */
-    Call atomically(Step<byte[]> step) {
+    GatewayCall atomically(Step<byte[]> step) {
         return new KeysCall(
                 step.keys(),
                 memory -> store.transact(List.of(step), null, memory).thenApply(replies -> replies.get(0)));
     }
 
-    Call set(SetCommand set, Resp resp) {
+    GatewayCall set(SetCommand set, Resp resp) {
         Write write = set.write();
         List<Bytes> keys = List.of(write.key());
         if (set.keepsTtl() || set.hasExpired()) {
@@ -103,11 +103,11 @@ final class StringCommands {
                 : new KeysCall(keys, memory -> store.write(write).thenApply(written -> Resp.OK));
     }
 
-    Call setIfAbsent(Command command) {
+    GatewayCall setIfAbsent(Command command) {
         return create(Write.put(command.expect(2, 2).key(), command.argument(1)), Resp.integer(1), Resp.integer(0));
     }
 
-    private Call create(Write write, byte[] ifCreated, byte[] ifPresent) {
+    private GatewayCall create(Write write, byte[] ifCreated, byte[] ifPresent) {
         return new KeysCall(
                 List.of(write.key()),
                 memory -> store.write(write.expecting(Expectation.absent())).handle((written, failure) -> {
@@ -118,11 +118,11 @@ final class StringCommands {
                 }));
     }
 
-    Call increment(Command command, long delta) {
+    GatewayCall increment(Command command, long delta) {
         return new Increment(command.key(), delta);
     }
 
-    Call ttl(Command command) {
+    GatewayCall ttl(Command command) {
         Bytes key = command.expect(1, 1).key();
         return new KeysCall(
                 List.of(key),
@@ -132,12 +132,12 @@ final class StringCommands {
     }
 
     /** Atomic, unless that exceeds the limits of a transaction or the cluster's feature level has none. */
-    Call delete(Command command) {
+    GatewayCall delete(Command command) {
         List<Bytes> keys = command.keys();
         if (keys.size() == 1) {
             return new KeysCall(keys, memory -> deleteEach(keys));
         }
-        Call atomic = atomically(CommandSteps.delete(keys));
+        GatewayCall atomic = atomically(CommandSteps.delete(keys));
         return new KeysCall(
                 keys,
                 memory -> atomic.run(memory).exceptionallyCompose(failure -> {
@@ -173,7 +173,7 @@ final class StringCommands {
         return waves;
     }
 
-    private final class Get implements Call {
+    private final class Get implements GatewayCall {
         private final Bytes key;
         private final Resp resp;
         private Run<Optional<KeyValue>> run = new Run<>();
@@ -194,7 +194,7 @@ final class StringCommands {
         }
 
         @Override
-        public void follow(Call earlier) {
+        public void follow(GatewayCall earlier) {
             if (earlier instanceof Get get && get.run.result == null) {
                 run = get.run;
             }
@@ -212,7 +212,7 @@ final class StringCommands {
     }
 
     /** A run writes only its last value. */
-    private final class Put implements Call {
+    private final class Put implements GatewayCall {
         private final Write write;
         private Run<Store.Written> run = new Run<>();
 
@@ -227,7 +227,7 @@ final class StringCommands {
         }
 
         @Override
-        public void follow(Call earlier) {
+        public void follow(GatewayCall earlier) {
             if (earlier instanceof Put put && put.run.result == null) {
                 run = put.run;
                 run.lastValue = write.value();
@@ -242,7 +242,7 @@ final class StringCommands {
     }
 
     /** A run adds its sum. Its deltas have one sign, so no step overflows unless the sum does. */
-    private final class Increment implements Call {
+    private final class Increment implements GatewayCall {
         private final Bytes key;
         private final long delta;
         private Run<Store.Written> run = new Run<>();
@@ -263,7 +263,7 @@ final class StringCommands {
         }
 
         @Override
-        public void follow(Call earlier) {
+        public void follow(GatewayCall earlier) {
             if (earlier instanceof Increment other
                     && other.run.result == null
                     && Long.signum(delta) == Long.signum(other.run.sum)

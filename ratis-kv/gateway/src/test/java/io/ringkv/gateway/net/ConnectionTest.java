@@ -26,7 +26,7 @@ class ConnectionTest {
     /** A request is two characters: its key, or * for none, and a number. One that begins with L lasts until a line end. */
     private final class Pairs implements Protocol {
         @Override
-        public @Nullable Call next(ByteBuf input, boolean ended) {
+        public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
             boolean isLong = input.isReadable() && input.getByte(input.readerIndex()) == 'L';
             int length = isLong ? input.bytesBefore((byte) '\n') + 1 : 2;
             if (length == 0 || input.readableBytes() < length) {
@@ -35,7 +35,7 @@ class ConnectionTest {
             String name = input.readCharSequence(length, StandardCharsets.ISO_8859_1)
                     .toString()
                     .substring(0, 2);
-            return new Call() {
+            return new GatewayCall() {
                 @Override
                 public CompletableFuture<byte[]> run(Reservation reservation) {
                     started.add(name);
@@ -120,7 +120,7 @@ class ConnectionTest {
         answer(connection, "a1", "x".repeat(5 * MIB));
         assertThat(connection.isReading()).isFalse();
         assertThat(started).containsExactly("a1");
-        connection.after(Connection.STALL_SECONDS + 1);
+        connection.after(GatewayConnection.STALL_SECONDS + 1);
         assertThat(connection.isOpen()).isFalse();
         connection.takeReplies(true);
         connection.received();
@@ -152,7 +152,7 @@ class ConnectionTest {
         assertThat(connection.after(100)).isEmpty();
 
         StringBuilder replies = new StringBuilder();
-        for (int second = 0; second <= Connection.ARRIVAL_SECONDS; second++) {
+        for (int second = 0; second <= GatewayConnection.ARRIVAL_SECONDS; second++) {
             replies.append(connection.send("L")).append(connection.after(1));
         }
         assertThat(replies).hasToString("DEADLINE_EXCEEDED_NOT_APPLIED");

@@ -42,7 +42,7 @@ public final class TestConnection {
                 untaken.add(promise);
             }
         });
-        channel.pipeline().addLast(new Connection(channel, protocol, memory, depth));
+        channel.pipeline().addLast(new GatewayConnection(channel, protocol, memory, depth));
     }
 
     /** Sends one byte for each character, and returns what has been received since the last call. */

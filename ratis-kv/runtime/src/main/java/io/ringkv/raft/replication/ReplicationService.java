@@ -9,7 +9,6 @@ import io.ringkv.raft.proto.AppendAck;
 import io.ringkv.raft.proto.ReplicationFrame;
 import io.ringkv.raft.proto.ReplicationGrpc;
 import io.ringkv.raft.proto.ReplicationMessage;
-import io.ringkv.raft.workaround.RaftRpcInterceptor;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
 import java.io.IOException;
@@ -31,11 +30,11 @@ import org.apache.ratis.util.ProtoUtils;
 /** The follower's end of replication streams: passes requests to Ratis and sends its replies back. Thread-safe. */
 public final class ReplicationService extends ReplicationGrpc.ReplicationImplBase {
     private final RaftServer server;
-    private final RaftRpcInterceptor rules;
+    private final AppendRules rules;
     private final EventLoopGroup loops;
 
     /** @param loops those of the listener that serves this service */
-    public ReplicationService(RaftServer server, RaftRpcInterceptor rules, EventLoopGroup loops) {
+    public ReplicationService(RaftServer server, AppendRules rules, EventLoopGroup loops) {
         this.server = server;
         this.rules = rules;
         this.loops = loops;
@@ -80,7 +79,7 @@ public final class ReplicationService extends ReplicationGrpc.ReplicationImplBas
 
         /**
          * The refused sequence of each group. Its later requests would all be rejected at the same index, which {@link
-         * RaftRpcInterceptor} takes as a sign that this replica has lost entries.
+         * AppendRules} takes as a sign that this replica has lost entries.
          */
         private final Map<ByteString, Long> refused = new ConcurrentHashMap<>();
 

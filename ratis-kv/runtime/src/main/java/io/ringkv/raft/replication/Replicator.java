@@ -91,7 +91,10 @@ public final class Replicator implements AutoCloseable {
 
     /** Creates the appender for a follower, which uses appenders from the supplier whenever it cannot stream. */
     public LogAppender newAppender(
-            RaftServer.Division division, LeaderState leader, FollowerInfo follower, Supplier<HandoverAppender> grpc) {
+            RaftServer.Division division,
+            LeaderState leader,
+            FollowerInfo follower,
+            Supplier<SwitchableGrpcAppender> grpc) {
         return new SwitchingAppender(division, leader, follower, this, grpc);
     }
 

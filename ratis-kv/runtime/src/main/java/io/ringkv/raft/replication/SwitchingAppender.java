@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The appender that Ratis knows for one follower of one group. It has no thread: at any time either a {@link
- * HandoverAppender} or a {@link StreamedFollower} does the work. Thread-safe.
+ * SwitchableGrpcAppender} or a {@link StreamedFollower} does the work. Thread-safe.
  */
 final class SwitchingAppender extends LogAppenderBase {
     private static final Logger LOG = LoggerFactory.getLogger(SwitchingAppender.class);
@@ -27,9 +27,9 @@ final class SwitchingAppender extends LogAppenderBase {
     private static final long BACKOFF_MAX_NANOS = TimeUnit.SECONDS.toNanos(8);
 
     private final Replicator replicator;
-    private final Supplier<HandoverAppender> grpcAppenders;
+    private final Supplier<SwitchableGrpcAppender> grpcAppenders;
     private final long term;
-    private volatile @Nullable HandoverAppender grpc;
+    private volatile @Nullable SwitchableGrpcAppender grpc;
     private volatile @Nullable StreamedGroup group;
     private volatile long notBeforeNanos = System.nanoTime();
     private long backoffNanos;
@@ -40,7 +40,7 @@ final class SwitchingAppender extends LogAppenderBase {
             LeaderState leader,
             FollowerInfo follower,
             Replicator replicator,
-            Supplier<HandoverAppender> grpcAppenders) {
+            Supplier<SwitchableGrpcAppender> grpcAppenders) {
         super(division, leader, follower);
         this.replicator = replicator;
         this.grpcAppenders = grpcAppenders;
@@ -55,7 +55,7 @@ final class SwitchingAppender extends LogAppenderBase {
     @Override
     public synchronized void start() {
         if (!stopped) {
-            HandoverAppender next = grpcAppenders.get();
+            SwitchableGrpcAppender next = grpcAppenders.get();
             grpc = next;
             // Until it has sent a request, Ratis' appender polls without waiting.
             next.triggerHeartbeat();
@@ -111,7 +111,7 @@ final class SwitchingAppender extends LogAppenderBase {
     }
 
     private CompletableFuture<LifeCycle.State> stopGrpc() {
-        HandoverAppender running = grpc;
+        SwitchableGrpcAppender running = grpc;
         grpc = null;
         return running == null ? CompletableFuture.completedFuture(LifeCycle.State.CLOSED) : running.stopAsync();
     }
@@ -119,7 +119,7 @@ final class SwitchingAppender extends LogAppenderBase {
     @Override
     public void notifyLogAppender() {
         StreamedGroup streamed = group;
-        HandoverAppender running = grpc;
+        SwitchableGrpcAppender running = grpc;
         if (streamed != null) {
             streamed.wake();
         } else if (running != null) {

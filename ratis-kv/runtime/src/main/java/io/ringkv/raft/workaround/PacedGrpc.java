@@ -1,8 +1,8 @@
 package io.ringkv.raft.workaround;
 
 import io.ringkv.raft.RaftTls;
-import io.ringkv.raft.replication.HandoverAppender;
 import io.ringkv.raft.replication.Replicator;
+import io.ringkv.raft.replication.SwitchableGrpcAppender;
 import io.ringkv.raft.snapshot.SnapshotSender;
 import io.ringkv.raft.snapshot.TransferRate;
 import java.util.concurrent.TimeUnit;
@@ -94,7 +94,7 @@ public final class PacedGrpc implements RpcType {
         }
     }
 
-    private static final class Appender extends HandoverAppender {
+    private static final class Appender extends SwitchableGrpcAppender {
         private static final long LOST_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
         private final SnapshotSender snapshots;

@@ -1,5 +1,6 @@
 package io.ringkv.raft.workaround;
 
+import io.ringkv.raft.replication.AppendRules;
 import io.ringkv.raft.storage.AckState;
 import io.ringkv.raft.storage.AckStateFile;
 import java.io.IOException;
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>It rejects calls that Ratis must not see (see {@link CallAdmission}).
  * </ul>
  */
-public final class RaftRpcInterceptor implements ServerInterceptor {
+public final class RaftRpcInterceptor implements ServerInterceptor, AppendRules {
     /** A group that is open here. */
     public interface Member {
         long UNKNOWN = Long.MAX_VALUE;
@@ -129,6 +130,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
     }
 
     /** The same for the id as it stands in a request. */
+    @Override
     public boolean isTracked(ByteString group) {
         return groups.containsKey(group);
     }
@@ -140,6 +142,7 @@ public final class RaftRpcInterceptor implements ServerInterceptor {
      * @return the reply, already recorded
      * @throws IOException if the request is refused
      */
+    @Override
     public CompletableFuture<AppendEntriesReplyProto> append(
             AppendEntriesRequestProto request,
             CheckedFunction<AppendEntriesRequestProto, CompletableFuture<AppendEntriesReplyProto>, IOException> ratis)

@@ -274,14 +274,15 @@ public final class RaftWatchdog implements AutoCloseable {
         if (without >= CHECKS_WITHOUT_COMMIT
                 && (division.staged() == 0 || without >= CHECKS_WITHOUT_COMMIT_WHILE_COPYING)) {
             LOG.warn("event=leader-cannot-commit group={} committed={}", division.group(), state.commitIndex());
-            handOver(division, state, followers);
+            transferLeadership(division, state, followers);
         }
     }
 
     /**
      * Prefers a transfer to the follower with the longest log, because a leader that only steps down may be re-elected.
      */
-    private static void handOver(RaftDivision division, DivisionState state, List<FollowerProgress> followers) {
+    private static void transferLeadership(
+            RaftDivision division, DivisionState state, List<FollowerProgress> followers) {
         CompletableFuture<Void> unused = followers.stream()
                 .filter(follower -> state.voters().contains(follower.id()))
                 .max(Comparator.comparingLong(FollowerProgress::matchIndex))

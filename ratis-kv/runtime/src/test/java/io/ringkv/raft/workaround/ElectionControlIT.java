@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.time.Deadline;
 import io.ringkv.common.time.NanoClock;
-import io.ringkv.raft.LeadershipHandover;
+import io.ringkv.raft.LeadershipTransfer;
 import io.ringkv.raft.ListMachine;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftNodes;
@@ -80,7 +80,7 @@ class ElectionControlIT {
         get(nodes.division(unwilling, group).neverStandAgain());
         NanoClock clock = NanoClock.system();
 
-        get(new LeadershipHandover(clock, 2_000)
+        get(new LeadershipTransfer(clock, 2_000)
                 .transfer(leader, List.of(unwilling, next), Deadline.afterMillis(clock, 6_000)));
 
         await("the next to lead", () -> nodes.idOf(nodes.awaitLeader(group)) == next);

@@ -27,7 +27,7 @@ public interface AgentListener {
      * @param rules of version 0 if it has no newer ones
      * @return whether the rules in force are stored
      */
-    default boolean accessHeard(AccessRules rules) {
+    default boolean onAccessRules(AccessRules rules) {
         return true;
     }
 

@@ -251,7 +251,7 @@ final class HeartbeatSender {
             redirected(ShardMapMessages.fromMessage(reply.getLeader()));
         } else {
             ClusterId joined = IdMessages.clusterId(reply.getClusterId());
-            if (!listener.accessHeard(reply.getAccessRules()) && cluster == null) {
+            if (!listener.onAccessRules(reply.getAccessRules()) && cluster == null) {
                 // Once it has joined, it could restart without them.
                 plan(settings.retryMaxMillis());
                 return;
@@ -294,7 +294,7 @@ final class HeartbeatSender {
             plan(backoff.failed());
         } else {
             succeeded();
-            boolean confirmsRules = listener.accessHeard(reply.getAccessRules()) && reply.hasAccessRules();
+            boolean confirmsRules = listener.onAccessRules(reply.getAccessRules()) && reply.hasAccessRules();
             reports.answered(reply);
             ringEpochHeard.accept(reply.getRingEpoch());
             for (Instruction instruction : reply.getInstructionsList()) {
@@ -314,7 +314,7 @@ final class HeartbeatSender {
 
     /** Follows a redirect to the leader immediately, but backs off if the redirects go in circles. */
     private void redirected(ManagerRecord leader) {
-        locator.leaderIs(HostPort.parse(leader.peerAddress()));
+        locator.setLeader(HostPort.parse(leader.peerAddress()));
         redirects++;
         if (redirects > REDIRECTS_MAX) {
             searchManagers.run();

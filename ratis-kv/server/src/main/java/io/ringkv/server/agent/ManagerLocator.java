@@ -62,7 +62,7 @@ final class ManagerLocator {
     }
 
     /** Records the leader named in a redirect; null if it is unknown. */
-    void leaderIs(@Nullable HostPort peerAddress) {
+    void setLeader(@Nullable HostPort peerAddress) {
         leader = peerAddress;
     }
 

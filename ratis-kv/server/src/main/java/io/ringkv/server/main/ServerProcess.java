@@ -570,7 +570,7 @@ public final class ServerProcess implements AutoCloseable {
         }
 
         @Override
-        public boolean accessHeard(AccessRules rules) {
+        public boolean onAccessRules(AccessRules rules) {
             access().enforce(rules);
             access().confirm();
             return access().store();

@@ -271,7 +271,7 @@ public final class ServerSettings {
     static final Setting<Integer> PROBE_TARGETS = Setting.of(
                     "probe.targets",
                     SettingTypes.integer(0, ProbeSettings.TARGETS_MAX),
-                    ProbeSettings.USUAL.targets(),
+                    ProbeSettings.DEFAULTS.targets(),
                     "Number of other servers that this server probes. It reports their reachability to the"
                             + " manager. 0 disables probing.")
             .withUnit("servers")
@@ -281,13 +281,13 @@ public final class ServerSettings {
     static final Setting<Duration> PROBE_PERIOD = Setting.of(
                     "probe.period",
                     SettingTypes.duration(Duration.ofMillis(100), Duration.ofMinutes(1)),
-                    Duration.ofMillis(ProbeSettings.USUAL.periodMillis()),
+                    Duration.ofMillis(ProbeSettings.DEFAULTS.periodMillis()),
                     "Interval between probes of each target. Keep it well below the manager's suspect-after.")
             .withEffects("unnecessary traffic", "unresponsive servers are detected late");
     static final Setting<Duration> PROBE_TIMEOUT = Setting.of(
                     "probe.timeout",
                     SettingTypes.duration(Duration.ofMillis(50), Duration.ofMinutes(1)),
-                    Duration.ofMillis(ProbeSettings.USUAL.timeoutMillis()),
+                    Duration.ofMillis(ProbeSettings.DEFAULTS.timeoutMillis()),
                     "A probe fails if its reply takes longer than this.")
             .withEffects("short pauses count as failures", "unresponsive servers are detected late");
     static final Setting<Duration> STOP_TIMEOUT = ProcessSettings.stopTimeout(Duration.ofSeconds(5), Duration.ZERO);

@@ -13,7 +13,7 @@ public record ProbeSettings(int targets, long periodMillis, long timeoutMillis) 
     public static final int TARGETS_MAX = 16;
 
     /** The default settings. */
-    public static final ProbeSettings USUAL = new ProbeSettings(3, 1_000, 1_000);
+    public static final ProbeSettings DEFAULTS = new ProbeSettings(3, 1_000, 1_000);
 
     /** @throws IllegalArgumentException if a number is out of bounds */
     public ProbeSettings {

@@ -4,7 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.raft.DivisionState;
 import io.ringkv.raft.FollowerProgress;
-import io.ringkv.raft.LeadershipHandover;
+import io.ringkv.raft.LeadershipTransfer;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.ledger.LedgerEntry;
@@ -46,7 +46,7 @@ final class DivisionSupervisor {
     /** Ten minutes: a full disk is blocking the replica's snapshots, and each attempt reads its whole log. */
     private static final int DISK_FULL_TICKS = 2_400;
 
-    private static final long HANDOVER_TIMEOUT_MILLIS = 2_000;
+    private static final long TRANSFER_TIMEOUT_MILLIS = 2_000;
 
     private final ServerId self;
     private final HostedReplicas replicas;
@@ -54,7 +54,7 @@ final class DivisionSupervisor {
     private final ReplicaOpener opener;
     private final ReplicaMetrics metrics;
     private final ShardLogEntries entries;
-    private final LeadershipHandover handover;
+    private final LeadershipTransfer transfer;
     private final Executor control;
     private long ticks;
 
@@ -65,7 +65,7 @@ final class DivisionSupervisor {
             ReplicaOpener opener,
             ReplicaMetrics metrics,
             ShardLogEntries entries,
-            LeadershipHandover handover,
+            LeadershipTransfer transfer,
             Executor control) {
         this.self = self;
         this.replicas = replicas;
@@ -73,7 +73,7 @@ final class DivisionSupervisor {
         this.opener = opener;
         this.metrics = metrics;
         this.entries = entries;
-        this.handover = handover;
+        this.transfer = transfer;
         this.control = control;
     }
 
@@ -258,7 +258,7 @@ final class DivisionSupervisor {
             LOG.info("event=leader-held-up shard={} by=snapshot", replica.shard());
             control.execute(() -> {
                 try {
-                    handover.run(Stream.ofNullable(replica.raftDivision()).toList(), HANDOVER_TIMEOUT_MILLIS);
+                    transfer.run(Stream.ofNullable(replica.raftDivision()).toList(), TRANSFER_TIMEOUT_MILLIS);
                 } finally {
                     handingOver.set(false);
                 }

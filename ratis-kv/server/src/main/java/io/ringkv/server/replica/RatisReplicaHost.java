@@ -9,7 +9,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.process.LossReports;
-import io.ringkv.raft.LeadershipHandover;
+import io.ringkv.raft.LeadershipTransfer;
 import io.ringkv.raft.RaftNode;
 import io.ringkv.raft.RatisSettings;
 import io.ringkv.raft.storage.GroupDirectory;
@@ -74,7 +74,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private final HostedReplicas replicas = new HostedReplicas();
     private final ThreadPoolExecutor control;
     private final ScheduledThreadPoolExecutor ticker;
-    private final LeadershipHandover handover;
+    private final LeadershipTransfer transfer;
     private final DivisionSupervisor supervisor;
     private final LedgerUpdater ledgerUpdater;
     private final InstructionFailures failures;
@@ -107,9 +107,9 @@ public final class RatisReplicaHost implements ReplicaHost {
         control = newControl();
         ReplicaOpener opener = new ReplicaOpener(config, paths, ledger, restart, metrics, this::execute, new Owner());
         ShardLogEntries entries = new ShardLogEntries(config.self(), config.wallClock());
-        handover = new LeadershipHandover(config.clock(), config.electionTimeoutMaxMillis());
+        transfer = new LeadershipTransfer(config.clock(), config.electionTimeoutMaxMillis());
         supervisor = new DivisionSupervisor(
-                config.self(), replicas, ledger, opener, metrics, entries, handover, this::execute);
+                config.self(), replicas, ledger, opener, metrics, entries, transfer, this::execute);
         ledgerUpdater = new LedgerUpdater(config.self(), ledger, replicas);
         failures = new InstructionFailures(ledger);
         copies = new CopyHalfAction(paths, replicas, config.engines());
@@ -342,7 +342,7 @@ public final class RatisReplicaHost implements ReplicaHost {
 
     @Override
     public void handLeadershipAway(long timeoutMillis) {
-        handover.run(
+        transfer.run(
                 replicas.all().stream()
                         .flatMap(replica -> Stream.ofNullable(replica.raftDivision()))
                         .toList(),

@@ -291,8 +291,8 @@ public final class AdminHandler {
         }
         if (!endangered.isEmpty()) {
             throw RingKvException.builder(ErrorCode.SAFETY_REFUSED)
-                    .sentence("Without server " + StateQueries.label(state, server) + " "
-                            + RemoveServer.name(endangered) + " would have no majority of healthy, caught-up replicas")
+                    .sentence("Without server " + state.labelOf(server) + " " + RemoveServer.name(endangered)
+                            + " would have no majority of healthy, caught-up replicas")
                     .advice(
                             "Wait until the other replicas have caught up, or bring the server back; see ringkv status -v.")
                     .build();
@@ -303,8 +303,7 @@ public final class AdminHandler {
     private static @Nullable MarkServer confirmDown(ClusterState state, ServerId server, ClusterController controller) {
         RegisteredServer known = state.servers().get(server);
         if (known == null || !known.isPresent()) {
-            throw new RingKvException(
-                    ErrorCode.SERVER_NOT_FOUND, "Server " + StateQueries.label(state, server) + " was removed");
+            throw new RingKvException(ErrorCode.SERVER_NOT_FOUND, "Server " + state.labelOf(server) + " was removed");
         }
         ServerState present = known.record().state();
         if (present == ServerState.DOWN) {

@@ -249,7 +249,7 @@ final class ExplainQueries {
     }
 
     private String label(ServerId server) {
-        return StateQueries.label(state, server);
+        return state.labelOf(server);
     }
 
     private String place(ServerId server) {

@@ -357,6 +357,6 @@ final class Recovery {
     }
 
     private String label(ServerId server) {
-        return StateQueries.label(state, server);
+        return state.labelOf(server);
     }
 }

@@ -97,7 +97,7 @@ final class SplitRequests {
                     .build();
         }
         String servers = record.voters().stream()
-                .map(voter -> StateQueries.label(state, voter))
+                .map(voter -> state.labelOf(voter))
                 .sorted()
                 .collect(Collectors.joining(", "));
         return plan.setStepsTotal(1)

@@ -3,7 +3,6 @@ package io.ringkv.manager.control.admin;
 import io.ringkv.auth.rules.AccessText;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.operation.Operation;
@@ -11,7 +10,6 @@ import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.History;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RecordedEvent;
-import io.ringkv.manager.state.RegisteredServer;
 import io.ringkv.manager.state.event.EventText;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessReport;
@@ -40,7 +38,7 @@ public final class StateQueries {
                         question.getUnpublished() || recorded.event().isPublished())
                 .toList();
         int from = question.getLimit() == 0 ? 0 : Math.max(0, wanted.size() - question.getLimit());
-        EventText words = new EventText(server -> label(state, server));
+        EventText words = new EventText(server -> state.labelOf(server));
         RingHistory.Builder told = RingHistory.newBuilder()
                 .setRingEpoch(state.ringEpoch())
                 .setOldestRingEpoch(Math.max(1, history.oldestRingEpoch()));
@@ -104,7 +102,7 @@ public final class StateQueries {
         if (question.getServer().isEmpty()) {
             return Answer.newBuilder().setSuspicion(report).build();
         }
-        String label = label(state, AdminHandler.find(state, question.getServer()));
+        String label = state.labelOf(AdminHandler.find(state, question.getServer()));
         SuspicionReport.Builder one = SuspicionReport.newBuilder();
         report.getServersList().stream()
                 .filter(server -> server.getServer().equals(label))
@@ -117,12 +115,6 @@ public final class StateQueries {
                 .sentence("There is no operation " + number + ", or it is no longer in the history")
                 .advice("See ringkv op list --all.")
                 .build();
-    }
-
-    /** The server's label, or its id if it is unknown. */
-    public static String label(ClusterState state, ServerId server) {
-        RegisteredServer known = state.servers().get(server);
-        return known == null ? server.toString() : known.record().label();
     }
 
     static Answer access(ClusterState state, AccessQuestion question) {

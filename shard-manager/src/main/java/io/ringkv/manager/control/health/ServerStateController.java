@@ -2,8 +2,7 @@ package io.ringkv.manager.control.health;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
-import io.ringkv.manager.control.admin.StateQueries;
-import io.ringkv.manager.control.reconcile.OperationController;
+import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.liveness.LivenessDetector;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.state.ClusterState;
@@ -22,15 +21,12 @@ public final class ServerStateController {
     private final HeartbeatCache heartbeats;
     private final LivenessLimits limits;
     private final LivenessDetector detector;
-    private final OperationController.Proposals proposals;
+    private final Proposals proposals;
     private final MaintenanceClock maintenanceClock = new MaintenanceClock();
     private ClusterState state;
 
     public ServerStateController(
-            HeartbeatCache heartbeats,
-            LivenessLimits limits,
-            ClusterState state,
-            OperationController.Proposals proposals) {
+            HeartbeatCache heartbeats, LivenessLimits limits, ClusterState state, Proposals proposals) {
         this.heartbeats = heartbeats;
         this.limits = limits;
         this.detector = new LivenessDetector(limits);
@@ -100,8 +96,7 @@ public final class ServerStateController {
         List<String> notices = new ArrayList<>();
         List<ServerId> held = detector.held();
         if (!held.isEmpty()) {
-            List<String> labels =
-                    held.stream().map(id -> StateQueries.label(state, id)).toList();
+            List<String> labels = held.stream().map(id -> state.labelOf(id)).toList();
             notices.add("More than a third of the servers stopped sending heartbeats at once, so the fault is"
                     + " probably not in the servers. Not declared DOWN yet: "
                     + String.join(", ", labels)

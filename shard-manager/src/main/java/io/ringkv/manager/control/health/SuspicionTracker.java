@@ -1,7 +1,6 @@
 package io.ringkv.manager.control.health;
 
 import io.ringkv.common.id.ServerId;
-import io.ringkv.manager.control.admin.StateQueries;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.liveness.LivenessDetector;
 import io.ringkv.manager.state.ClusterState;
@@ -142,6 +141,6 @@ public final class SuspicionTracker {
     }
 
     private String label(ServerId server) {
-        return StateQueries.label(state, server);
+        return state.labelOf(server);
     }
 }

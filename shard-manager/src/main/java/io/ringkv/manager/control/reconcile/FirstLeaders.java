@@ -55,13 +55,13 @@ public final class FirstLeaders {
      * @param shards shards of which the server has a replica
      * @param isHeard whether a server sends heartbeats
      */
-    public List<ManagedShard> toHandOver(
+    public List<ManagedShard> toTransfer(
             ServerId server,
             List<ManagedShard> shards,
             HeartbeatCache heartbeats,
             Predicate<ServerId> isHeard,
             long nowMillis) {
-        List<ManagedShard> handOver = new ArrayList<>();
+        List<ManagedShard> due = new ArrayList<>();
         for (ManagedShard shard : shards) {
             if (shard.settled() || shard.firstLeader().equals(server)) {
                 continue;
@@ -72,10 +72,10 @@ public final class FirstLeaders {
                     && isHeard.test(shard.firstLeader())
                     && HeartbeatCache.isHealthy(heartbeats.replica(shard.firstLeader(), shard))
                     && isTimeForATry(shard.record().id(), nowMillis)) {
-                handOver.add(shard);
+                due.add(shard);
             }
         }
-        return handOver;
+        return due;
     }
 
     private boolean isTimeForATry(ShardId shard, long nowMillis) {

@@ -2,6 +2,7 @@ package io.ringkv.manager.control.reconcile;
 
 import io.ringkv.common.id.ServerId;
 import io.ringkv.manager.control.OperationSettings;
+import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.operation.CommittedShardState;
 import io.ringkv.manager.operation.Operation;
@@ -12,7 +13,6 @@ import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.command.AdvanceOperation;
-import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.UndoOperation;
 import io.ringkv.rpc.Instruction;
 import java.util.ArrayList;
@@ -39,12 +39,6 @@ public final class OperationController {
 
     /** Running operations by the servers they concern. */
     private Map<ServerId, List<Long>> concerning = Map.of();
-
-    /** Puts a command into the log in the name of the leader, one at a time per subject. */
-    @FunctionalInterface
-    public interface Proposals {
-        void propose(String subject, ClusterCommand command);
-    }
 
     /** Since when an operation has been as it is. */
     private record Clock(long changes, long sinceMillis) {}

@@ -55,7 +55,7 @@ public final class PlacementViews {
                         isOnHold.test(shard.record().id()),
                         faults.apply(shard)))
                 .toList();
-        return new PlacementView(servers, shards, state.replicationFactor(), PlacementTolerances.USUAL);
+        return new PlacementView(servers, shards, state.replicationFactor(), PlacementTolerances.DEFAULTS);
     }
 
     private static ServerView server(

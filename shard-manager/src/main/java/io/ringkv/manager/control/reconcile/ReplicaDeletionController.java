@@ -5,6 +5,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.operation.LeaderObservation;
@@ -38,15 +39,12 @@ public final class ReplicaDeletionController {
 
     private final HeartbeatCache heartbeats;
     private final ShardObserver observer;
-    private final OperationController.Proposals proposals;
+    private final Proposals proposals;
     private ClusterState state;
     private Map<ServerId, List<PendingDeletion>> byServer = Map.of();
 
     public ReplicaDeletionController(
-            HeartbeatCache heartbeats,
-            ShardObserver observer,
-            ClusterState state,
-            OperationController.Proposals proposals) {
+            HeartbeatCache heartbeats, ShardObserver observer, ClusterState state, Proposals proposals) {
         this.heartbeats = heartbeats;
         this.observer = observer;
         this.proposals = proposals;

@@ -3,10 +3,10 @@ package io.ringkv.manager.control.split;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.control.health.ShardObserver;
 import io.ringkv.manager.control.reconcile.Instructions;
-import io.ringkv.manager.control.reconcile.OperationController;
 import io.ringkv.manager.log.SplitMessages;
 import io.ringkv.manager.operation.Split;
 import io.ringkv.manager.state.ClusterState;
@@ -29,12 +29,9 @@ import java.util.function.BiPredicate;
 public final class Handovers {
     private final HeartbeatCache heartbeats;
     private final BiPredicate<ServerId, ManagedShard> isHealthy;
-    private final OperationController.Proposals proposals;
+    private final Proposals proposals;
 
-    public Handovers(
-            HeartbeatCache heartbeats,
-            BiPredicate<ServerId, ManagedShard> isHealthy,
-            OperationController.Proposals proposals) {
+    public Handovers(HeartbeatCache heartbeats, BiPredicate<ServerId, ManagedShard> isHealthy, Proposals proposals) {
         this.heartbeats = heartbeats;
         this.isHealthy = isHealthy;
         this.proposals = proposals;

@@ -6,8 +6,8 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
+import io.ringkv.manager.control.Proposals;
 import io.ringkv.manager.control.health.HeartbeatCache;
-import io.ringkv.manager.control.reconcile.OperationController;
 import io.ringkv.manager.operation.OperationOrder;
 import io.ringkv.manager.operation.Requester;
 import io.ringkv.manager.operation.Split;
@@ -47,7 +47,7 @@ public final class SplitScheduler {
 
     private final HeartbeatCache heartbeats;
     private final BiPredicate<ServerId, ManagedShard> isHealthy;
-    private final OperationController.Proposals proposals;
+    private final Proposals proposals;
     private final Supplier<GroupId> groups;
     private final BusyShards busy = new BusyShards();
     private final List<String> notices = new ArrayList<>();
@@ -57,7 +57,7 @@ public final class SplitScheduler {
     public SplitScheduler(
             HeartbeatCache heartbeats,
             BiPredicate<ServerId, ManagedShard> isHealthy,
-            OperationController.Proposals proposals,
+            Proposals proposals,
             Supplier<GroupId> groups) {
         this.heartbeats = heartbeats;
         this.isHealthy = isHealthy;

@@ -13,7 +13,7 @@ public record RosterLimits(
         long replaceAfterMillis, long changeMillis, long silentMillis, long behindEntries, long standbySilentMillis) {
 
     /** The defaults. */
-    public static final RosterLimits USUAL = new RosterLimits(60_000, 30_000, 1_000, 1_000, 5_000);
+    public static final RosterLimits DEFAULTS = new RosterLimits(60_000, 30_000, 1_000, 1_000, 5_000);
 
     /** @throws IllegalArgumentException if a number is below 1 */
     public RosterLimits {

@@ -32,7 +32,7 @@ public record ChangeAccess(AccessChange change, ByteString memberSecret, long ve
         try {
             return AccessChanges.apply(before, change).equals(before) && versionFloor <= before.getVersion()
                     ? Decision.nothing()
-                    : Decision.of(new AccessChanged(this));
+                    : Decision.of(new AccessChanged(change, memberSecret, versionFloor));
         } catch (AccessChanges.Refused e) {
             return Decision.refuse(e.code(), String.valueOf(e.getMessage()));
         }

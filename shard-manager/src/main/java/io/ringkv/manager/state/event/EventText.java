@@ -177,7 +177,7 @@ public final class EventText implements ClusterEvent.Cases<String> {
 
     @Override
     public String accessChanged(AccessChanged event) {
-        return "access rules: " + AccessText.of(event.command().change());
+        return "access rules: " + AccessText.of(event.change());
     }
 
     @Override

@@ -65,7 +65,7 @@ class PlacementSchedulerTest {
         log.apply(new SettleLeaders(List.copyOf(log.state().shards().keySet())));
         log.apply(new SetReplicationFactor(SERVERS));
         PlacementScheduler handler = handler();
-        int most = SERVERS * OperationLimits.USUAL.changesPerServer();
+        int most = SERVERS * OperationLimits.DEFAULTS.changesPerServer();
 
         look(handler);
         assertThat(proposed).hasSize(most);

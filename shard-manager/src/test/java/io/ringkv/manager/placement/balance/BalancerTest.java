@@ -156,7 +156,7 @@ class BalancerTest {
                         ShardView.quiet(new ShardId(3), List.of(id(2)), id(2), gibibytes[2] * GIB),
                         ShardView.quiet(new ShardId(4), List.of(id(2)), id(2), gibibytes[3] * GIB)),
                 1,
-                PlacementTolerances.USUAL);
+                PlacementTolerances.DEFAULTS);
     }
 
     private static List<String> texts(List<ShardChange> proposals) {

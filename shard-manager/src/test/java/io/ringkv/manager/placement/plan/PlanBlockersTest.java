@@ -61,6 +61,6 @@ final class PlanBlockersTest {
         List<ShardView> shards = IntStream.rangeClosed(1, 3)
                 .mapToObj(number -> ShardView.quiet(new ShardId(number), VOTERS, VOTERS.get(number - 1), 0))
                 .toList();
-        return new PlacementView(servers, shards, 3, PlacementTolerances.USUAL);
+        return new PlacementView(servers, shards, 3, PlacementTolerances.DEFAULTS);
     }
 }

@@ -72,6 +72,7 @@ final class ArchitectureRules {
     }
 
     private void addPackageDirection() {
+        add("no-package-cycles", classes().should(new PackageCycles()));
         forbid("protocol-stands-alone", "rpc", "common..", "client..", "rpc.support..");
         forbid("rpc-serves-both-sides", "rpc..", "client..");
         forbid("common-is-the-base", "common..", "rpc.*..", "client..");

@@ -194,7 +194,7 @@ final class ReadersFuzzTest {
                 "0f8b6f3e-3f63-4f3c-9d0c-7c0f0f4f8a11".getBytes(StandardCharsets.UTF_8),
                 bytes -> {
                     Files.write(data.resolve("running"), bytes);
-                    boolean unused = RunMarker.look(data, "boot").isAfterDisorder();
+                    boolean unused = RunMarker.read(data, "boot").isAfterDisorder();
                 },
                 List.of());
     }

@@ -2,8 +2,8 @@ package io.ringkv.lab.run;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.lab.workload.Access;
-import io.ringkv.lab.workload.Call;
 import io.ringkv.lab.workload.Workload;
+import io.ringkv.lab.workload.WorkloadCall;
 import io.ringkv.testing.lab.history.Operation;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,12 +60,12 @@ public final class Load implements AutoCloseable {
      *
      * @return what is left undone, in words; empty if nothing is
      */
-    public String performAll(List<Call> calls, Duration timeout) throws InterruptedException {
-        Caller caller = new Caller(access(0), recorder, new LiveCounts(), Pace.closedLoop());
+    public String performAll(List<WorkloadCall> calls, Duration timeout) throws InterruptedException {
+        LoadCaller caller = new LoadCaller(access(0), recorder, new LiveCounts(), Pace.closedLoop());
         long deadline = System.nanoTime() + timeout.toNanos();
         List<Operation> undone = new ArrayList<>();
         int succeeded = 0;
-        for (Call call : calls) {
+        for (WorkloadCall call : calls) {
             if (!undone.isEmpty() && System.nanoTime() - deadline > timeout.toNanos()) {
                 break;
             }
@@ -96,7 +96,7 @@ public final class Load implements AutoCloseable {
             SplittableRandom random = seeds.split();
             Pace pace =
                     interval == 0 ? Pace.closedLoop() : Pace.every(interval, now + interval * i / options.callers());
-            Caller caller = new Caller(access(i), recorder, counts, pace);
+            LoadCaller caller = new LoadCaller(access(i), recorder, counts, pace);
             int number = i;
             Thread thread = new Thread(
                     () -> {
@@ -125,18 +125,18 @@ public final class Load implements AutoCloseable {
     }
 
     /** Performs the operations that a caller puts into the middle of its own. Takes a process number only if it is used. */
-    private final class SecondCaller implements Consumer<Call> {
+    private final class SecondCaller implements Consumer<WorkloadCall> {
         private final int number;
-        private @Nullable Caller caller;
+        private @Nullable LoadCaller caller;
 
         SecondCaller(int number) {
             this.number = number;
         }
 
         @Override
-        public void accept(Call call) {
+        public void accept(WorkloadCall call) {
             if (caller == null) {
-                caller = new Caller(access(number), recorder, counts, Pace.closedLoop());
+                caller = new LoadCaller(access(number), recorder, counts, Pace.closedLoop());
             }
             caller.runOnce(call);
         }

@@ -27,7 +27,7 @@ public record Access(
         List<RingKvClient> all,
         Duration timeout,
         String endpoints,
-        Consumer<Call> secondCaller) {
+        Consumer<WorkloadCall> secondCaller) {
     /** Copies the list. */
     public Access {
         all = List.copyOf(all);
@@ -47,7 +47,7 @@ public record Access(
      * Performs an operation in the middle of the current one, through the next client. The history has it as an operation
      * of another process, with its own outcome, so its failure is not thrown.
      */
-    void alongside(Call call) {
+    void alongside(WorkloadCall call) {
         secondCaller.accept(call);
     }
 

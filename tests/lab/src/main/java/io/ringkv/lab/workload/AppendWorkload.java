@@ -88,14 +88,14 @@ final class AppendWorkload implements Workload {
         };
     }
 
-    private Call anyRead(MicroOperation read, SplittableRandom random) {
+    private WorkloadCall anyRead(MicroOperation read, SplittableRandom random) {
         int choice = random.nextInt(3);
         return choice == 0 ? get(read) : choice == 1 ? scan(read) : multiGet(read);
     }
 
     @Override
-    public List<Call> lastCalls() {
-        List<Call> calls = new ArrayList<>();
+    public List<WorkloadCall> lastCalls() {
+        List<WorkloadCall> calls = new ArrayList<>();
         for (int group = 0; group < groups.size(); group++) {
             for (int generation = 0; generation <= generation(group); generation++) {
                 calls.add(multiGet(read(group, generation, 0)));
@@ -134,7 +134,7 @@ final class AppendWorkload implements Workload {
         return space.member(groupAndList[0], Integer.parseInt(groupAndList[1]));
     }
 
-    private Call transaction(List<MicroOperation> steps) {
+    private WorkloadCall transaction(List<MicroOperation> steps) {
         return call(
                 steps,
                 access -> answer(access.blocking()
@@ -154,7 +154,7 @@ final class AppendWorkload implements Workload {
         return step;
     }
 
-    private Call get(MicroOperation step) {
+    private WorkloadCall get(MicroOperation step) {
         return call(List.of(step), access -> {
             Optional<KeyValue> entry =
                     access.blocking().get(key(step), access.read()).entry();
@@ -163,7 +163,7 @@ final class AppendWorkload implements Workload {
     }
 
     /** Reads all lists in the group of this one. */
-    private Call multiGet(MicroOperation step) {
+    private WorkloadCall multiGet(MicroOperation step) {
         List<MicroOperation> steps = readsOf(step.key().substring(0, step.key().indexOf('/')));
         return call(steps, access -> answer(steps, entries(steps, access)));
     }
@@ -175,7 +175,7 @@ final class AppendWorkload implements Workload {
     }
 
     /** A scan ends its page before a locked key, so it is atomic only per key, and only one list is recorded. */
-    private Call scan(MicroOperation step) {
+    private WorkloadCall scan(MicroOperation step) {
         String key = key(step).toUtf8();
         ScanRequest group = ScanRequest.prefix(key.substring(0, key.lastIndexOf('/') + 1));
         return call(List.of(step), access -> {
@@ -188,7 +188,7 @@ final class AppendWorkload implements Workload {
     }
 
     /** Appends to different lists of one shard, unless one of them changes after it was read. */
-    private Call compareAndSet(List<MicroOperation> steps) {
+    private WorkloadCall compareAndSet(List<MicroOperation> steps) {
         return call(steps, access -> {
             Map<Bytes, KeyValue> entries = entries(steps, access);
             Batch.Builder batch = Batch.builder();
@@ -244,8 +244,8 @@ final class AppendWorkload implements Workload {
         return applied ? answer(steps) : Answer.refusedUnseen();
     }
 
-    private static Call call(List<MicroOperation> steps, Call.Action action) {
-        return new Call(Function.TXN, "", MicroOperation.toDatum(steps), action);
+    private static WorkloadCall call(List<MicroOperation> steps, WorkloadCall.Action action) {
+        return new WorkloadCall(Function.TXN, "", MicroOperation.toDatum(steps), action);
     }
 
     /**
@@ -266,7 +266,7 @@ final class AppendWorkload implements Workload {
         }
 
         @Override
-        public Call next() {
+        public WorkloadCall next() {
             String generation = ".t" + team + "r" + round;
             String group = groups.get(random.nextInt(groups.size())) + generation;
             List<MicroOperation> reads = readsOf(group);
@@ -293,7 +293,7 @@ final class AppendWorkload implements Workload {
         }
 
         /** Reads the first list after its transaction is acknowledged and before its shard has been told. */
-        private Map<Bytes, KeyValue> readBehindCommit(String home, String group, Call read, Access access) {
+        private Map<Bytes, KeyValue> readBehindCommit(String home, String group, WorkloadCall read, Access access) {
             access.alongside(commitLeavingLock(home, group, 0));
             access.alongside(read);
             return entries(readsOf(group), access);
@@ -340,7 +340,7 @@ final class AppendWorkload implements Workload {
             return entries(readsOf(group), access);
         }
 
-        private Call commitLeavingLock(String home, String group, int list) {
+        private WorkloadCall commitLeavingLock(String home, String group, int list) {
             List<MicroOperation> steps = List.of(first(home, list), first(group, list));
             return call(steps, access -> {
                 StepwiseCommit commit = StepwiseCommit.writing(access, puts(steps));

@@ -58,7 +58,7 @@ final class BankInterleavings implements Operator {
     }
 
     @Override
-    public Call next() {
+    public WorkloadCall next() {
         return switch ((int) (turn++ % 3)) {
             case 0 -> read(pair, this::readUnderSharedLocks);
             case 1 -> read(coin, this::readBehindTheCoin);
@@ -72,8 +72,8 @@ final class BankInterleavings implements Operator {
     }
 
     /** A correct cluster refuses the attempt, which is then repeated undisturbed. */
-    private static Call read(Bank bank, Attempt attempt) {
-        return new Call(
+    private static WorkloadCall read(Bank bank, Attempt attempt) {
+        return new WorkloadCall(
                 Function.BALANCES,
                 bank.name(),
                 Datum.nothing(),
@@ -178,7 +178,7 @@ final class BankInterleavings implements Operator {
     }
 
     /** Keeps a part open on each shard but the home, so that most snapshots have one that is committed later. */
-    private Call holdPartsOnAllShards() {
+    private WorkloadCall holdPartsOnAllShards() {
         Transfer transfer = new Transfer(wide, 0, wide.accounts().size() - 1, 1);
         return transfer.call(access -> {
             StepwiseCommit commit = StepwiseCommit.writing(access, increments(transfer));

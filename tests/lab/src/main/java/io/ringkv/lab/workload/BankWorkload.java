@@ -57,8 +57,8 @@ final class BankWorkload implements Workload {
         }
 
         /** @param action performs the transfer, and returns whether it was applied */
-        Call call(Predicate<Access> action) {
-            return new Call(
+        WorkloadCall call(Predicate<Access> action) {
+            return new WorkloadCall(
                     Function.TRANSFER,
                     bank.name(),
                     numbers(List.of((long) from, (long) to, amount)),
@@ -117,7 +117,7 @@ final class BankWorkload implements Workload {
     }
 
     @Override
-    public List<Call> firstCalls() {
+    public List<WorkloadCall> firstCalls() {
         return banks().map(BankWorkload::open).toList();
     }
 
@@ -137,13 +137,13 @@ final class BankWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return banks().map(bank -> balances(bank, false)).toList();
     }
 
     /** Safe to repeat after an unknown outcome. */
-    private static Call open(Bank bank) {
-        return new Call(
+    private static WorkloadCall open(Bank bank) {
+        return new WorkloadCall(
                 Function.OPEN_ACCOUNTS,
                 bank.name(),
                 numbers(bank.opening()),
@@ -164,8 +164,8 @@ final class BankWorkload implements Workload {
     }
 
     /** @param slowly whether to read one account after the other, so that transfers come in between */
-    static Call balances(Bank bank, boolean slowly) {
-        return new Call(
+    static WorkloadCall balances(Bank bank, boolean slowly) {
+        return new WorkloadCall(
                 Function.BALANCES,
                 bank.name(),
                 Datum.nothing(),
@@ -185,7 +185,7 @@ final class BankWorkload implements Workload {
                                 access.write()));
     }
 
-    private static Call anyTransfer(Bank bank, boolean isUnreliable, SplittableRandom random) {
+    private static WorkloadCall anyTransfer(Bank bank, boolean isUnreliable, SplittableRandom random) {
         int size = bank.accounts().size();
         int source = random.nextInt(size);
         boolean isConditional = isUnreliable || random.nextInt(3) == 0;

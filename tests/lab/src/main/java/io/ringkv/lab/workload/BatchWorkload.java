@@ -54,7 +54,7 @@ public final class BatchWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return groups.all().stream()
                 .map(group -> readAll(group, new HashMap<>()))
                 .toList();
@@ -66,8 +66,8 @@ public final class BatchWorkload implements Workload {
                 .toList();
     }
 
-    private Call writeAll(String group, String value) {
-        return new Call(Function.WRITE_ALL, group, Datum.of(value), access -> {
+    private WorkloadCall writeAll(String group, String value) {
+        return new WorkloadCall(Function.WRITE_ALL, group, Datum.of(value), access -> {
             Batch.Builder batch = Batch.builder();
             members(group).forEach(key -> batch.put(key, Bytes.utf8(value)));
             access.blocking().batch(batch.build(), access.write());
@@ -75,10 +75,10 @@ public final class BatchWorkload implements Workload {
         });
     }
 
-    private Call compareAndSetAll(String group, Datum expected, String value) {
+    private WorkloadCall compareAndSetAll(String group, Datum expected, String value) {
         String text = expected.text();
         Expectation expectation = text == null ? Expectation.absent() : Expectation.value(Bytes.utf8(text));
-        return new Call(Function.CAS_ALL, group, Datum.of(List.of(expected, Datum.of(value))), access -> {
+        return new WorkloadCall(Function.CAS_ALL, group, Datum.of(List.of(expected, Datum.of(value))), access -> {
             Batch.Builder batch = Batch.builder();
             List<Bytes> members = members(group);
             // The condition stands last, so that a refusal has something to take back.
@@ -89,8 +89,8 @@ public final class BatchWorkload implements Workload {
         });
     }
 
-    private Call readAll(String group, Map<String, Datum> seen) {
-        return new Call(Function.READ_ALL, group, Datum.nothing(), access -> {
+    private WorkloadCall readAll(String group, Map<String, Datum> seen) {
+        return new WorkloadCall(Function.READ_ALL, group, Datum.nothing(), access -> {
             List<Bytes> members = members(group);
             MultiGetResult result = access.blocking().multiGet(members, access.read());
             List<Datum> values = new ArrayList<>();

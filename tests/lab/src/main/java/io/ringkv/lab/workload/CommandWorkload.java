@@ -51,8 +51,9 @@ public final class CommandWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
-        Stream<Call> typed = own.stream().flatMap(names -> names.all().stream()).map(registers::read);
+    public List<WorkloadCall> lastCalls() {
+        Stream<WorkloadCall> typed =
+                own.stream().flatMap(names -> names.all().stream()).map(registers::read);
         return Stream.concat(registers.lastCalls().stream(), typed).toList();
     }
 
@@ -69,12 +70,12 @@ public final class CommandWorkload implements Workload {
             this.random = random;
         }
 
-        Call next() {
+        WorkloadCall next() {
             FreshNames names = random.nextBoolean() ? own : keys;
             return names.watched(next(names.any(random)));
         }
 
-        private Call next(String key) {
+        private WorkloadCall next(String key) {
             return switch (random.nextInt(8)) {
                 case 0, 1, 2 -> get(key);
                 case 3, 4 -> put(key);
@@ -84,8 +85,8 @@ public final class CommandWorkload implements Workload {
             };
         }
 
-        private Call get(String key) {
-            return new Call(Function.READ, key, Datum.nothing(), access -> {
+        private WorkloadCall get(String key) {
+            return new WorkloadCall(Function.READ, key, Datum.nothing(), access -> {
                 CommandProcess ended = run(access, 0, NOT_FOUND, "get", name(key));
                 Datum found = ended.exitCode() == 0 ? Datum.of(ended.out()) : Datum.nothing();
                 seen.put(key, found);
@@ -93,20 +94,20 @@ public final class CommandWorkload implements Workload {
             });
         }
 
-        private Call put(String key) {
+        private WorkloadCall put(String key) {
             String value = values.next();
-            return new Call(Function.WRITE, key, Datum.of(value), access -> {
+            return new WorkloadCall(Function.WRITE, key, Datum.of(value), access -> {
                 run(access, 0, 0, "put", name(key), value);
                 seen.put(key, Datum.of(value));
                 return Answer.done();
             });
         }
 
-        private Call compareAndSet(String key) {
+        private WorkloadCall compareAndSet(String key) {
             Datum expected = seen.getOrDefault(key, Datum.nothing());
             String text = expected.text();
             String value = values.next();
-            return new Call(Function.CAS, key, Datum.of(List.of(expected, Datum.of(value))), access -> {
+            return new WorkloadCall(Function.CAS, key, Datum.of(List.of(expected, Datum.of(value))), access -> {
                 CommandProcess ended = text == null
                         ? run(access, 0, REFUSED, "cas", name(key), value, "--if-absent", "-o", "json")
                         : run(access, 0, REFUSED, "cas", name(key), value, "--expect", text, "-o", "json");
@@ -117,15 +118,15 @@ public final class CommandWorkload implements Workload {
         }
     }
 
-    private Call delete(String key) {
-        return new Call(Function.DELETE, key, Datum.nothing(), access -> {
+    private WorkloadCall delete(String key) {
+        return new WorkloadCall(Function.DELETE, key, Datum.nothing(), access -> {
             CommandProcess ended = run(access, 0, NOT_FOUND, "del", name(key));
             return Answer.of(Datum.of(Boolean.toString(ended.exitCode() == 0)));
         });
     }
 
-    private Call increment(String key) {
-        return new Call(
+    private WorkloadCall increment(String key) {
+        return new WorkloadCall(
                 Function.INCREMENT,
                 key,
                 Datum.of(1),

@@ -27,12 +27,12 @@ public final class CounterWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return keys.all().stream().map(this::total).toList();
     }
 
-    private Call count(String key) {
-        return new Call(
+    private WorkloadCall count(String key) {
+        return new WorkloadCall(
                 Function.COUNT,
                 key,
                 Datum.of(1),
@@ -41,8 +41,8 @@ public final class CounterWorkload implements Workload {
                         .value())));
     }
 
-    private Call total(String key) {
-        return new Call(
+    private WorkloadCall total(String key) {
+        return new WorkloadCall(
                 Function.TOTAL,
                 key,
                 Datum.nothing(),

@@ -41,16 +41,16 @@ final class FreshNames {
     }
 
     /** Wraps a call so that its key is retired if the outcome is unknown. */
-    Call watched(Call call) {
+    WorkloadCall watched(WorkloadCall call) {
         return watched(call.key(), call);
     }
 
     /** The same call, which changes what has this name. */
-    Call watched(String name, Call call) {
+    WorkloadCall watched(String name, WorkloadCall call) {
         if (call.function().isRead()) {
             return call;
         }
-        return new Call(call.function(), call.key(), call.input(), access -> {
+        return new WorkloadCall(call.function(), call.key(), call.input(), access -> {
             try {
                 return call.action().perform(access);
             } catch (RingKvException e) {

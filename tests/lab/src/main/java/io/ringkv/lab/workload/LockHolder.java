@@ -71,7 +71,7 @@ final class LockHolder {
         return phase == Phase.FINISHED || (phase != Phase.NEW && lease == null);
     }
 
-    Call next() {
+    WorkloadCall next() {
         if (token != null && !hasWritten) {
             // On a slow cluster, the time for holding the lock may be over before the first write.
             hasWritten = true;
@@ -109,13 +109,13 @@ final class LockHolder {
         phaseEndNanos = System.nanoTime() + length.toNanos();
     }
 
-    private Call giveUp() {
+    private WorkloadCall giveUp() {
         DistributedLock held = clientLock;
         if (held != null && random.nextInt(4) > 0) {
             // A release also revokes the lease, which the history does not show.
             hasKey = false;
             enter(Phase.LINGERING, SHORT_HOLD);
-            return new Call(
+            return new WorkloadCall(
                     Function.RELEASE, lock, Datum.of(held.token().value()), refusedBy(ErrorCode.LOCK_LOST, access -> {
                         Futures.await(held.release());
                         return Answer.done();
@@ -125,7 +125,7 @@ final class LockHolder {
         if (held == null && random.nextInt(token == null ? 8 : 2) == 0) {
             return work();
         }
-        return new Call(Function.REVOKE, name, Datum.nothing(), access -> {
+        return new WorkloadCall(Function.REVOKE, name, Datum.nothing(), access -> {
             Futures.await(
                     held == null
                             ? access.client().leases().revoke(lease())
@@ -134,14 +134,14 @@ final class LockHolder {
         });
     }
 
-    private Call work() {
+    private WorkloadCall work() {
         FencingToken held = token;
         return held != null && (!hasKey || random.nextBoolean()) ? write(held) : exists();
     }
 
-    private Call acquireClientLock() {
+    private WorkloadCall acquireClientLock() {
         LockOptions options = LockOptions.defaults().withTtl(TTL).withMaxWait(LONGEST_WAIT);
-        return new Call(Function.ACQUIRE, lock, Datum.of(name), refusedBy(ErrorCode.KEY_EXISTS, access -> {
+        return new WorkloadCall(Function.ACQUIRE, lock, Datum.of(name), refusedBy(ErrorCode.KEY_EXISTS, access -> {
             DistributedLock held = access.blocking().lock(space.key(lock), options);
             clientLock = held;
             lease = held.lease().id();
@@ -150,8 +150,8 @@ final class LockHolder {
         }));
     }
 
-    private Call acquire() {
-        return new Call(Function.ACQUIRE, lock, Datum.of(name), access -> {
+    private WorkloadCall acquire() {
+        return new WorkloadCall(Function.ACQUIRE, lock, Datum.of(name), access -> {
             CompareAndSetResult created = access.blocking()
                     .compareAndSet(
                             space.key(lock),
@@ -166,8 +166,8 @@ final class LockHolder {
         });
     }
 
-    private Call attach() {
-        return new Call(Function.ATTACH, name, Datum.of(TTL.toMillis()), access -> {
+    private WorkloadCall attach() {
+        return new WorkloadCall(Function.ATTACH, name, Datum.of(TTL.toMillis()), access -> {
             Leases leases = access.client().leases();
             renewedNanos = System.nanoTime();
             LeaseId id = lease;
@@ -183,8 +183,8 @@ final class LockHolder {
         });
     }
 
-    private Call renew() {
-        return new Call(Function.RENEW, name, Datum.nothing(), refusedBy(ErrorCode.LEASE_ENDED, access -> {
+    private WorkloadCall renew() {
+        return new WorkloadCall(Function.RENEW, name, Datum.nothing(), refusedBy(ErrorCode.LEASE_ENDED, access -> {
             long sentNanos = System.nanoTime();
             Futures.await(access.client().leases().renew(lease()));
             renewedNanos = sentNanos;
@@ -192,8 +192,8 @@ final class LockHolder {
         }));
     }
 
-    private Call exists() {
-        return new Call(Function.EXISTS, name, Datum.nothing(), access -> {
+    private WorkloadCall exists() {
+        return new WorkloadCall(Function.EXISTS, name, Datum.nothing(), access -> {
             boolean exists = access.blocking()
                     .get(space.key(name), access.read())
                     .entry()
@@ -203,25 +203,28 @@ final class LockHolder {
         });
     }
 
-    private Call write(FencingToken held) {
+    private WorkloadCall write(FencingToken held) {
         Bytes key = space.key(guarded);
-        return new Call(Function.GUARDED_WRITE, lock, Datum.of(held.value()), refusedBy(ErrorCode.LOCK_LOST, access -> {
-            String replaced = access.blocking()
-                    .transact(
-                            transaction -> {
-                                String stored =
-                                        transaction.get(key).map(KeySpace::text).orElse("0");
-                                transaction.guard(held);
-                                transaction.put(key, Bytes.utf8(Long.toString(held.value())));
-                                return stored;
-                            },
-                            access.write());
-            return Answer.of(Datum.of(replaced));
-        }));
+        return new WorkloadCall(
+                Function.GUARDED_WRITE, lock, Datum.of(held.value()), refusedBy(ErrorCode.LOCK_LOST, access -> {
+                    String replaced = access.blocking()
+                            .transact(
+                                    transaction -> {
+                                        String stored = transaction
+                                                .get(key)
+                                                .map(KeySpace::text)
+                                                .orElse("0");
+                                        transaction.guard(held);
+                                        transaction.put(key, Bytes.utf8(Long.toString(held.value())));
+                                        return stored;
+                                    },
+                                    access.write());
+                    return Answer.of(Datum.of(replaced));
+                }));
     }
 
     /** Takes one error for a valid reply. */
-    private Call.Action refusedBy(ErrorCode code, Call.Action action) {
+    private WorkloadCall.Action refusedBy(ErrorCode code, WorkloadCall.Action action) {
         return access -> {
             try {
                 return action.perform(access);

@@ -23,7 +23,7 @@ public final class LockWorkload implements Workload {
             private LockHolder holder = newHolder();
 
             @Override
-            public Call next() {
+            public WorkloadCall next() {
                 if (holder.isFinished()) {
                     holder = newHolder();
                 }
@@ -42,7 +42,7 @@ public final class LockWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return List.of();
     }
 }

@@ -22,7 +22,7 @@ public final class MixedWorkload implements Workload {
     }
 
     @Override
-    public List<Call> firstCalls() {
+    public List<WorkloadCall> firstCalls() {
         return parts.stream().flatMap(part -> part.firstCalls().stream()).toList();
     }
 
@@ -39,7 +39,7 @@ public final class MixedWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return parts.stream().flatMap(part -> part.lastCalls().stream()).toList();
     }
 }

@@ -4,5 +4,5 @@ package io.ringkv.lab.workload;
 @FunctionalInterface
 public interface Operator {
     /** The next operation. */
-    Call next();
+    WorkloadCall next();
 }

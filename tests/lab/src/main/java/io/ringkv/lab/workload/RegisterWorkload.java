@@ -48,7 +48,7 @@ public final class RegisterWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return keys.all().stream().map(this::read).toList();
     }
 
@@ -65,11 +65,11 @@ public final class RegisterWorkload implements Workload {
             this.random = random;
         }
 
-        Call next() {
+        WorkloadCall next() {
             return keys.watched(next(keys.any(random)));
         }
 
-        private Call next(String key) {
+        private WorkloadCall next(String key) {
             int choice = random.nextInt(100);
             if (choice < 20) {
                 return noting(key, read(key));
@@ -89,17 +89,17 @@ public final class RegisterWorkload implements Workload {
             return choice < 94 ? delete(key) : increment(key);
         }
 
-        private Call noting(String key, Call read) {
-            return new Call(read.function(), key, read.input(), access -> {
+        private WorkloadCall noting(String key, WorkloadCall read) {
+            return new WorkloadCall(read.function(), key, read.input(), access -> {
                 Answer answer = read.action().perform(access);
                 saw(key, answer.output());
                 return answer;
             });
         }
 
-        private Call write(String key) {
+        private WorkloadCall write(String key) {
             String value = values.next();
-            return new Call(Function.WRITE, key, Datum.of(value), access -> {
+            return new WorkloadCall(Function.WRITE, key, Datum.of(value), access -> {
                 PutResult result = access.blocking().put(space.key(key), Bytes.utf8(value), access.write());
                 wrote(key, value, result.revision());
                 return Answer.done();
@@ -125,11 +125,11 @@ public final class RegisterWorkload implements Workload {
             return seenValue == null ? Expectation.absent() : Expectation.value(Bytes.utf8(seenValue));
         }
 
-        private Call compareAndSet(String key) {
+        private WorkloadCall compareAndSet(String key) {
             Datum expected = seen.getOrDefault(key, Datum.nothing());
             String value = values.next();
             Expectation expectation = expectation(key, expected.text());
-            return new Call(Function.CAS, key, Datum.of(List.of(expected, Datum.of(value))), access -> {
+            return new WorkloadCall(Function.CAS, key, Datum.of(List.of(expected, Datum.of(value))), access -> {
                 CompareAndSetResult result =
                         access.blocking().compareAndSet(space.key(key), expectation, Bytes.utf8(value), access.write());
                 if (result.applied()) {
@@ -153,24 +153,24 @@ public final class RegisterWorkload implements Workload {
     }
 
     /** Reads from the leader. */
-    Call read(String key) {
-        return new Call(
+    WorkloadCall read(String key) {
+        return new WorkloadCall(
                 Function.READ,
                 key,
                 Datum.nothing(),
                 access -> value(access.blocking().get(space.key(key), access.read())));
     }
 
-    private Call readElsewhere(String key) {
-        return new Call(
+    private WorkloadCall readElsewhere(String key) {
+        return new WorkloadCall(
                 Function.READ,
                 key,
                 Datum.nothing(),
                 access -> value(access.reader().blocking().get(space.key(key), access.read())));
     }
 
-    private Call sessionRead(String key) {
-        return new Call(
+    private WorkloadCall sessionRead(String key) {
+        return new WorkloadCall(
                 Function.SESSION_READ,
                 key,
                 Datum.nothing(),
@@ -185,15 +185,15 @@ public final class RegisterWorkload implements Workload {
                 .orElse(Datum.nothing()));
     }
 
-    private Call delete(String key) {
-        return new Call(Function.DELETE, key, Datum.nothing(), access -> {
+    private WorkloadCall delete(String key) {
+        return new WorkloadCall(Function.DELETE, key, Datum.nothing(), access -> {
             DeleteResult result = access.blocking().delete(space.key(key), access.write());
             return Answer.of(Datum.of(Boolean.toString(result.existed())));
         });
     }
 
-    private Call increment(String key) {
-        return new Call(
+    private WorkloadCall increment(String key) {
+        return new WorkloadCall(
                 Function.INCREMENT,
                 key,
                 Datum.of(1),

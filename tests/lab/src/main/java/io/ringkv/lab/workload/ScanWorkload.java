@@ -28,7 +28,7 @@ public final class ScanWorkload implements Workload {
     }
 
     @Override
-    public List<Call> firstCalls() {
+    public List<WorkloadCall> firstCalls() {
         return IntStream.range(0, LASTING)
                 .mapToObj(number -> insert(name(2 * number)))
                 .toList();
@@ -44,7 +44,7 @@ public final class ScanWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return List.of(scan());
     }
 
@@ -52,22 +52,22 @@ public final class ScanWorkload implements Workload {
         return "%03d".formatted(number);
     }
 
-    private Call insert(String name) {
-        return new Call(Function.INSERT, ENTRIES, Datum.of(name), access -> {
+    private WorkloadCall insert(String name) {
+        return new WorkloadCall(Function.INSERT, ENTRIES, Datum.of(name), access -> {
             access.blocking().put(space.part(ENTRIES, name), Bytes.utf8(name), access.write());
             return Answer.done();
         });
     }
 
-    private Call remove(String name) {
-        return new Call(Function.REMOVE, ENTRIES, Datum.of(name), access -> {
+    private WorkloadCall remove(String name) {
+        return new WorkloadCall(Function.REMOVE, ENTRIES, Datum.of(name), access -> {
             access.blocking().delete(space.part(ENTRIES, name), access.write());
             return Answer.done();
         });
     }
 
-    private Call scan() {
-        return new Call(Function.SCAN, ENTRIES, Datum.nothing(), access -> {
+    private WorkloadCall scan() {
+        return new WorkloadCall(Function.SCAN, ENTRIES, Datum.nothing(), access -> {
             List<Datum> found = new ArrayList<>();
             Bytes prefix = space.parts(ENTRIES);
             ScanRequest request =

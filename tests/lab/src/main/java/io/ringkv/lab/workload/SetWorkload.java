@@ -32,19 +32,19 @@ public final class SetWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
+    public List<WorkloadCall> lastCalls() {
         return List.of(members());
     }
 
-    private Call add(String element) {
-        return new Call(Function.ADD, SET, Datum.of(element), access -> {
+    private WorkloadCall add(String element) {
+        return new WorkloadCall(Function.ADD, SET, Datum.of(element), access -> {
             access.blocking().put(space.part(SET, element), Bytes.utf8(element), access.write());
             return Answer.done();
         });
     }
 
-    private Call members() {
-        return new Call(Function.MEMBERS, SET, Datum.nothing(), access -> {
+    private WorkloadCall members() {
+        return new WorkloadCall(Function.MEMBERS, SET, Datum.nothing(), access -> {
             List<Datum> found = new ArrayList<>();
             ScanRequest request = ScanRequest.prefix(space.parts(SET)).withTimeout(access.timeout());
             try (Scan scan = access.blocking().scan(request)) {

@@ -52,7 +52,7 @@ public final class WatchWorkload implements Workload {
     }
 
     @Override
-    public List<Call> firstCalls() {
+    public List<WorkloadCall> firstCalls() {
         return watchers.stream().map(Watcher::list).toList();
     }
 
@@ -65,8 +65,8 @@ public final class WatchWorkload implements Workload {
     }
 
     @Override
-    public List<Call> lastCalls() {
-        List<Call> calls = new ArrayList<>();
+    public List<WorkloadCall> lastCalls() {
+        List<WorkloadCall> calls = new ArrayList<>();
         watchers.stream().filter(Watcher::needsList).forEach(watcher -> calls.add(watcher.list()));
         // The lab repeats these calls until they succeed, but a value must be written only once.
         all.forEach(key -> calls.add(
@@ -75,7 +75,7 @@ public final class WatchWorkload implements Workload {
         return calls;
     }
 
-    private Call change(SplittableRandom random, UniqueValues values) {
+    private WorkloadCall change(SplittableRandom random, UniqueValues values) {
         int expiring = random.nextInt(EXPIRING_KEYS);
         long due = dueNanos.get(expiring);
         long now = System.nanoTime() - originNanos;
@@ -93,9 +93,9 @@ public final class WatchWorkload implements Workload {
                 : put(key, values.next(), Duration.ZERO, options -> options);
     }
 
-    private Call put(String key, String value, Duration ttl, UnaryOperator<WriteOptions> options) {
+    private WorkloadCall put(String key, String value, Duration ttl, UnaryOperator<WriteOptions> options) {
         Datum input = Datum.of(List.of(Datum.of(value), Datum.of(ttl.toMillis())));
-        return new Call(
+        return new WorkloadCall(
                 Function.CHANGE,
                 key,
                 input,
@@ -104,8 +104,8 @@ public final class WatchWorkload implements Workload {
                         .revision())));
     }
 
-    private Call delete(String key) {
-        return new Call(Function.CHANGE, key, Datum.nothing(), access -> {
+    private WorkloadCall delete(String key) {
+        return new WorkloadCall(Function.CHANGE, key, Datum.nothing(), access -> {
             DeleteResult result = access.blocking().delete(space.part(KEYS, key), access.write());
             return Answer.of(Datum.of(result.existed() ? result.revision() : 0));
         });

@@ -58,17 +58,17 @@ final class Watcher {
         return cursor.isEmpty();
     }
 
-    Call next(SplittableRandom random) {
+    WorkloadCall next(SplittableRandom random) {
         if (needsList() || random.nextInt(BATCHES_PER_LIST) == 0) {
             return list();
         }
         return watch(watch == null || random.nextInt(BATCHES_PER_RESTART) == 0, () -> true);
     }
 
-    Call list() {
+    WorkloadCall list() {
         lists++;
         Datum input = request.isPrefix() ? Datum.nothing() : Datum.of(keys.get(0));
-        return new Call(Function.LIST, name(), input, access -> {
+        return new WorkloadCall(Function.LIST, name(), input, access -> {
             stop();
             cursor = "";
             unrecorded.clear();
@@ -80,12 +80,12 @@ final class Watcher {
     }
 
     /** Takes events until each key has had its last value. */
-    Call catchUp() {
+    WorkloadCall catchUp() {
         return watch(watch == null, () -> finished.size() == keys.size());
     }
 
-    private Call watch(boolean restarts, BooleanSupplier isDone) {
-        return new Call(Function.WATCH, name(), restarts ? Datum.of("restart") : Datum.nothing(), access -> {
+    private WorkloadCall watch(boolean restarts, BooleanSupplier isDone) {
+        return new WorkloadCall(Function.WATCH, name(), restarts ? Datum.of("restart") : Datum.nothing(), access -> {
             if (needsList()) {
                 throw new RingKvException(ErrorCode.HISTORY_GONE, "The watcher has lost its position");
             }

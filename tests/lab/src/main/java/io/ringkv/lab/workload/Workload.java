@@ -6,7 +6,7 @@ import java.util.SplittableRandom;
 /** Defines the operations of a run. One object per run; safe for use by any thread. */
 public interface Workload {
     /** Operations that must have happened before the run begins. */
-    default List<Call> firstCalls() {
+    default List<WorkloadCall> firstCalls() {
         return List.of();
     }
 
@@ -19,5 +19,5 @@ public interface Workload {
     Operator operator(int number, SplittableRandom random);
 
     /** Reads after the end, when all is healed: what they find decides whether anything was lost. */
-    List<Call> lastCalls();
+    List<WorkloadCall> lastCalls();
 }

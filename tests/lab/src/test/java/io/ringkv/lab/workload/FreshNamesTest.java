@@ -18,8 +18,8 @@ final class FreshNamesTest {
     private final FreshNames names = new FreshNames(List.of("001"));
 
     /** A change of an entry that fails like this; the key of such calls is that of all entries. */
-    private Call removal(ErrorCode code) {
-        return names.watched("001", new Call(Function.REMOVE, "scan", Datum.of("001"), access -> {
+    private WorkloadCall removal(ErrorCode code) {
+        return names.watched("001", new WorkloadCall(Function.REMOVE, "scan", Datum.of("001"), access -> {
             throw new RingKvException(code, "it did not answer");
         }));
     }
@@ -31,7 +31,7 @@ final class FreshNamesTest {
     @ParameterizedTest
     @CsvSource({"OUTCOME_UNKNOWN,001.1", "OVERLOADED,001"})
     void givesUpWhatMayStillChange(ErrorCode code, String expected) {
-        Call removal = removal(code);
+        WorkloadCall removal = removal(code);
         for (int i = 0; i < 2; i++) {
             assertThatThrownBy(() -> removal.action().perform(unusedAccess())).isInstanceOf(RingKvException.class);
         }

@@ -48,7 +48,7 @@ final class WorkloadKindTest {
         for (int caller = 0; caller < CALLERS; caller++) {
             Operator operator = workload.operator(caller, new SplittableRandom(caller));
             for (int i = 0; i < 1_000; i++) {
-                Call call = operator.next();
+                WorkloadCall call = operator.next();
                 if (call.function() == Function.CAS) {
                     callers.computeIfAbsent(call.key(), key -> new TreeSet<>()).add(caller);
                 }
@@ -57,7 +57,7 @@ final class WorkloadKindTest {
 
         callers.keySet().removeAll(keys);
         assertThat(callers.values()).containsExactly(Set.of(0), Set.of(4));
-        assertThat(workload.lastCalls()).extracting(Call::key).containsAll(callers.keySet());
+        assertThat(workload.lastCalls()).extracting(WorkloadCall::key).containsAll(callers.keySet());
     }
 
     @Test

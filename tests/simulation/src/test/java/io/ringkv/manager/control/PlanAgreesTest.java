@@ -27,12 +27,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PlanAgreesTest {
 
     private static final OperationLimits LIMITS = new OperationLimits(
-            OperationLimits.USUAL.changesPerServer(),
-            OperationLimits.USUAL.changesPerCluster(),
-            OperationLimits.USUAL.transfersPerCluster(),
-            OperationLimits.USUAL.serversPerChange(),
+            OperationLimits.DEFAULTS.changesPerServer(),
+            OperationLimits.DEFAULTS.changesPerCluster(),
+            OperationLimits.DEFAULTS.transfersPerCluster(),
+            OperationLimits.DEFAULTS.serversPerChange(),
             SimulatedCluster.BYTES_PER_SECOND,
-            OperationLimits.USUAL.overheadMillis());
+            OperationLimits.DEFAULTS.overheadMillis());
 
     /** Time may be so many times what was planned, or the other way round. */
     private static final int TIME_FACTOR = 3;

@@ -76,7 +76,7 @@ final class SimulatedCluster {
         this.faults = new SimulatedFaults(this);
         this.checks = new SimulationChecks(network, servers, shards);
         ControlSettings settings = new ControlSettings(
-                new LivenessLimits(500, 3_000, 10_000), 3, 2_000, 30_000, 5, 100, OperationSettings.USUAL);
+                new LivenessLimits(500, 3_000, 10_000), 3, 2_000, 30_000, 5, 100, OperationSettings.DEFAULTS);
         this.managers = new ManagersModel(network, settings, sabotage, checks, shards, this::placed);
         managers.request(new CreateCluster(Clusters.bootstrapRecord(expected, shardCount, replicationFactor)));
         for (int server = 0; server < expected; server++) {

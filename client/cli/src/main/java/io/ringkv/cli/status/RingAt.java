@@ -1,4 +1,4 @@
-package io.ringkv.cli.ring;
+package io.ringkv.cli.status;
 
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.shardmap.ShardMap;

@@ -4,9 +4,9 @@ import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.workload.Access;
 import io.ringkv.lab.workload.Answer;
-import io.ringkv.lab.workload.Call;
 import io.ringkv.lab.workload.ContradictionException;
 import io.ringkv.lab.workload.Operator;
+import io.ringkv.lab.workload.WorkloadCall;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Operation;
 import io.ringkv.testing.lab.history.Outcome;
@@ -15,7 +15,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /** Performs operations one after the other and records each. Runs on its own thread. */
-final class Caller {
+final class LoadCaller {
     /** A store that refuses at once must not be asked a million times per second. */
     private static final long PAUSE_AFTER_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -28,7 +28,7 @@ final class Caller {
     private final LiveCounts counts;
     private final Pace pace;
 
-    Caller(Access access, Recorder recorder, LiveCounts counts, Pace pace) {
+    LoadCaller(Access access, Recorder recorder, LiveCounts counts, Pace pace) {
         this.access = access;
         this.recorder = recorder;
         this.log = recorder.newLog();
@@ -52,7 +52,7 @@ final class Caller {
     }
 
     /** Performs and counts one operation at once, unless nothing more can be recorded. */
-    void runOnce(Call call) {
+    void runOnce(WorkloadCall call) {
         if (log.reserve()) {
             Operation done = perform(call);
             counts.count(done, done.endNanos() - done.startNanos());
@@ -60,7 +60,7 @@ final class Caller {
     }
 
     /** Does one operation. */
-    Operation perform(Call call) {
+    Operation perform(WorkloadCall call) {
         long start = recorder.nowNanos();
         log.begin(operation(call, Datum.nothing(), Outcome.INFO, UNENDED, start, start));
         Operation operation;
@@ -82,7 +82,7 @@ final class Caller {
         return operation;
     }
 
-    private Operation operation(Call call, Datum output, Outcome outcome, String error, long start, long end) {
+    private Operation operation(WorkloadCall call, Datum output, Outcome outcome, String error, long start, long end) {
         return Operation.unplaced(
                 log.process(), call.function(), call.key(), call.input(), output, outcome, error, start, end);
     }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class LeadershipHandoverTest {
-    private final LeadershipHandover handover = new LeadershipHandover(() -> 0, 1_000);
+class LeadershipTransferTest {
+    private final LeadershipTransfer handover = new LeadershipTransfer(() -> 0, 1_000);
 
     @Test
     void asksTheFollowerWithMostOfTheLogFirst() {
@@ -39,7 +39,7 @@ class LeadershipHandoverTest {
 
     @Test
     void allowsForLongHeartbeatIntervals() {
-        assertThat(new LeadershipHandover(() -> 0, 10_000)
+        assertThat(new LeadershipTransfer(() -> 0, 10_000)
                         .candidates(List.of(new FollowerProgress(1, 100, 2_500)), Set.of(1L)))
                 .containsExactly(1L);
     }

@@ -12,9 +12,9 @@ import java.util.Objects;
  * @param input the input
  * @param action performs it
  */
-public record Call(Function function, String key, Datum input, Action action) {
+public record WorkloadCall(Function function, String key, Datum input, Action action) {
     /** Not null. */
-    public Call {
+    public WorkloadCall {
         Objects.requireNonNull(function, "function");
         Objects.requireNonNull(key, "key");
         Objects.requireNonNull(input, "input");

@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The client that all commands of a shell share. Thread-safe, because a cancelled command may still use it. */
-public final class Connection implements AutoCloseable {
+public final class ShellConnection implements AutoCloseable {
     private final Function<ClientOptions, RingKvClient> connector;
     private final ClientOptions.Builder options;
     private final Duration timeout;
@@ -31,7 +31,7 @@ public final class Connection implements AutoCloseable {
      * @param options the options of that client, and of later ones apart from their endpoints
      * @param timeout the timeout of the shell's own requests
      */
-    public Connection(
+    public ShellConnection(
             Function<ClientOptions, RingKvClient> connector,
             ClientOptions.Builder options,
             RingKvClient client,

@@ -14,5 +14,5 @@ import java.util.function.Function;
  * @param isRead whether it changes nothing
  * @param action carries it out, and returns the document of its result
  */
-record Operation(
+record ApiOperation(
         List<Bytes> keys, boolean isRead, Function<Reservation, CompletableFuture<Map<String, Object>>> action) {}

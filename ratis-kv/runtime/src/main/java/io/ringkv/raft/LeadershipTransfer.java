@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * Transfers the leadership of several groups away, for example before a shutdown. Each goes to the follower with the
  * longest log, or to the next one if that follower declines, as it does while it replays its log. Thread-safe.
  */
-public final class LeadershipHandover {
-    private static final Logger LOG = LoggerFactory.getLogger(LeadershipHandover.class);
+public final class LeadershipTransfer {
+    private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
     private static final long SILENCE_TIMEOUT_MIN_MILLIS = 1_000;
 
@@ -28,13 +28,13 @@ public final class LeadershipHandover {
     private final long mostSilentMillis;
 
     /**
-     * Creates a handover for the divisions of a node.
+     * Creates a transfer for the divisions of a node.
      *
      * @param clock measures the timeout
      * @param electionTimeoutMillis the upper bound of the election timeout; idle followers are silent for up to half of
      *     it
      */
-    public LeadershipHandover(NanoClock clock, long electionTimeoutMillis) {
+    public LeadershipTransfer(NanoClock clock, long electionTimeoutMillis) {
         this.mostSilentMillis = Math.max(SILENCE_TIMEOUT_MIN_MILLIS, electionTimeoutMillis);
         this.clock = clock;
     }

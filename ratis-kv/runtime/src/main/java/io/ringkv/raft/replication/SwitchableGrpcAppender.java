@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Ratis' gRPC appender, which ends its thread and hands its follower over to the stream once it is up to date. */
-public abstract class HandoverAppender extends GrpcLogAppender {
-    private static final Logger LOG = LoggerFactory.getLogger(HandoverAppender.class);
+public abstract class SwitchableGrpcAppender extends GrpcLogAppender {
+    private static final Logger LOG = LoggerFactory.getLogger(SwitchableGrpcAppender.class);
 
     /** A follower that lacks more entries is still catching up, which may read the leader's disk. */
     private static final int LAG_ENTRIES_MAX = 16;
@@ -23,7 +23,7 @@ public abstract class HandoverAppender extends GrpcLogAppender {
     private volatile @Nullable SwitchingAppender owner;
     private volatile boolean handingOver;
 
-    protected HandoverAppender(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
+    protected SwitchableGrpcAppender(RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
         super(division, leader, follower);
     }
 

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threading: operations never overlap, so the fields need no lock, whichever thread delivers the replies.
  */
-final class Caller {
+final class BenchCaller {
     private static final long REFUSED_MILLIS = 1;
 
     private final Target target;
@@ -28,7 +28,7 @@ final class Caller {
     private long startedNanos;
 
     /** @param stopped whether to send nothing more; asked before each operation */
-    Caller(
+    BenchCaller(
             Target target,
             BenchData data,
             Workload workload,

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Timeouts are counted in ticks of the event loop, so a pause of this process is not held against a client.
  */
-public final class Connection extends ChannelInboundHandlerAdapter {
+public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     /** The time within which a request must arrive, from its first byte. */
     static final int ARRIVAL_SECONDS = 10;
 
@@ -65,7 +65,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
      *
      * @param depth the most unanswered requests
      */
-    public Connection(Channel channel, Protocol protocol, MemoryLimit memory, int depth) {
+    public GatewayConnection(Channel channel, Protocol protocol, MemoryLimit memory, int depth) {
         this.channel = channel;
         this.protocol = protocol;
         protocol.open(channel);
@@ -78,7 +78,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
     /** Reads no further requests, and closes the connection after the replies to the earlier ones and this error. */
     public void refuse(RingKvException reason) {
         if (!closing) {
-            pipeline.add(Call.of(protocol.refusal(reason)), 0);
+            pipeline.add(GatewayCall.of(protocol.refusal(reason)), 0);
             finish();
         }
     }
@@ -187,7 +187,7 @@ public final class Connection extends ChannelInboundHandlerAdapter {
 
     private void decodeOne() {
         int before = input.readableBytes();
-        Call call = protocol.next(input, inputEnded);
+        GatewayCall call = protocol.next(input, inputEnded);
         partialBytes += before - input.readableBytes();
         if (call != null) {
             pipeline.add(call, partialBytes);

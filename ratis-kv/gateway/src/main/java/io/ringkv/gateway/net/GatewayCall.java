@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** One request of a connection. Its methods run on the connection's event loop. */
 @FunctionalInterface
-public interface Call {
+public interface GatewayCall {
 
     /**
      * Carries out the request, and encodes the reply. If it fails, the reply is the protocol's refusal.
@@ -22,7 +22,7 @@ public interface Call {
     }
 
     /** Names the unfinished call that this one waits for, if both have only one key, so that they can share work. */
-    default void follow(Call earlier) {}
+    default void follow(GatewayCall earlier) {}
 
     /** Whether the call changes nothing, so that it can be run again if there is no memory for its reply. */
     default boolean isRead() {
@@ -35,13 +35,13 @@ public interface Call {
     }
 
     /** Returns a call whose reply is known. */
-    static Call of(byte[] reply) {
+    static GatewayCall of(byte[] reply) {
         return memory -> CompletableFuture.completedFuture(reply);
     }
 
     /** Returns a call whose reply is known, and after which the connection is closed. */
-    static Call last(byte[] reply) {
-        return new Call() {
+    static GatewayCall last(byte[] reply) {
+        return new GatewayCall() {
             @Override
             public CompletableFuture<byte[]> run(Reservation memory) {
                 return CompletableFuture.completedFuture(reply);
