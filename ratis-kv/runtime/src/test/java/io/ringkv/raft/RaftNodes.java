@@ -2,7 +2,7 @@ package io.ringkv.raft;
 
 import static org.assertj.core.api.Assertions.fail;
 
-import io.ringkv.client.Awaiting;
+import io.ringkv.common.Await;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.raft.snapshot.SnapshotSchedule;
@@ -214,7 +214,7 @@ public final class RaftNodes implements BeforeEachCallback, AfterEachCallback {
     }
 
     public static void await(String what, BooleanSupplier condition) {
-        Awaiting.until(what, condition);
+        Await.until(what, condition);
     }
 
     /** Stops all that run, all at once: Ratis waits up to 3 s for each one's connections to the others. */

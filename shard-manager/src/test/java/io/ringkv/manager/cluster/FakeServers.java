@@ -2,6 +2,7 @@ package io.ringkv.manager.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Await;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.RegisterReply;

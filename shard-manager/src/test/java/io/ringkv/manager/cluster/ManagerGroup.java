@@ -1,5 +1,6 @@
 package io.ringkv.manager.cluster;
 
+import io.ringkv.common.Await;
 import io.ringkv.manager.liveness.LivenessLimits;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerProcess;

@@ -3,6 +3,7 @@ package io.ringkv.manager.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.Await;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.manager.state.ClusterSettings;
 import io.ringkv.rpc.BootstrapRequest;

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.client.fake.FakeCluster;
 import io.ringkv.client.fake.FakeServer;
 import io.ringkv.client.fake.Reaction;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -92,7 +93,7 @@ final class ConnectionIT {
         // It is greeted although nothing is asked; reads, which go to all replicas in turn, do not wait for the
         // outcome.
         int greeted = frozen.streamsOpened();
-        Awaiting.until(() -> frozen.streamsOpened() > greeted);
+        Await.until(() -> frozen.streamsOpened() > greeted);
         double retries = retries();
         for (int i = 0; i < 6; i++) {
             assertThat(blocking.get(KEY, anywhere).value()).contains(VALUE);
@@ -101,7 +102,7 @@ final class ConnectionIT {
 
         frozen.resetCounts();
         frozen.setSilent(false);
-        Awaiting.until(() -> blocking.get(KEY, anywhere).value().isPresent()
+        Await.until(() -> blocking.get(KEY, anywhere).value().isPresent()
                 && !frozen.requests().isEmpty());
     }
 
@@ -195,7 +196,7 @@ final class ConnectionIT {
         FakeServer leader = cluster.leaderOf(KEY);
         int opened = leader.streamsOpened();
         // Eight pings take longer than the silence after which a connection is given up.
-        Awaiting.until(() -> leader.pings() >= 8);
+        Await.until(() -> leader.pings() >= 8);
 
         blocking.get(KEY);
 
@@ -333,8 +334,8 @@ final class ConnectionIT {
         cluster.servers().forEach(server -> server.setClaims(new ClusterId(new UUID(9, 9)), server.id()));
         ReadOptions hasty = ReadOptions.defaults().withTimeout(Duration.ofMillis(300));
 
-        Awaiting.until(() -> codeOf(client.get(KEY, hasty)) == ErrorCode.WRONG_CLUSTER);
-        Awaiting.until(() -> codeOf(client.multiGet(List.of(KEY), hasty)) == ErrorCode.WRONG_CLUSTER);
+        Await.until(() -> codeOf(client.get(KEY, hasty)) == ErrorCode.WRONG_CLUSTER);
+        Await.until(() -> codeOf(client.multiGet(List.of(KEY), hasty)) == ErrorCode.WRONG_CLUSTER);
     }
 
     @Test

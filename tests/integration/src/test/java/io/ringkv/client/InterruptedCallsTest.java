@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.ringkv.client.fake.FakeCluster;
 import io.ringkv.client.fake.Reaction;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -111,9 +112,9 @@ final class InterruptedCallsTest {
     @Test
     void theEventsOfACancelledBatchComeWithTheNext() {
         try (Watch watch = watch()) {
-            Awaiting.until("a cancelled batch", () -> watch.next().cancel(false));
+            Await.until("a cancelled batch", () -> watch.next().cancel(false));
             revision = 6;
-            Awaiting.until("the change", () -> served == 6);
+            Await.until("the change", () -> served == 6);
             revision = 7;
 
             assertThat(revisionOf(watch.iterator().next())).isEqualTo(6);
@@ -142,16 +143,16 @@ final class InterruptedCallsTest {
                 calls.core().loop().clock(),
                 () -> true);
         new CacheWatcher(calls, cache, KEY).start();
-        Awaiting.until("a hit", () -> revisionOfHit(cache) == 5);
+        Await.until("a hit", () -> revisionOfHit(cache) == 5);
 
         floor = 9;
         revision = 9;
-        Awaiting.until("a new watch", () -> served == 9);
+        Await.until("a new watch", () -> served == 9);
         assertThat(revisionOfHit(cache)).isNotEqualTo(5);
-        Awaiting.until("a hit under the new watch", () -> revisionOfHit(cache) == 9);
+        Await.until("a hit under the new watch", () -> revisionOfHit(cache) == 9);
 
         revision = 10;
-        Awaiting.until("a hit after the next change", () -> revisionOfHit(cache) == 10);
+        Await.until("a hit after the next change", () -> revisionOfHit(cache) == 10);
     }
 
     /** The mod revision that a stale get returns without a round trip; 0 if it needs one. */
@@ -171,14 +172,13 @@ final class InterruptedCallsTest {
     @Test
     void sharedLocksThatNobodyEndsGiveUpTheirSequenceNumber() {
         List<Commit> locks = new ArrayList<>();
-        Awaiting.until(
+        Await.until(
                 "the locks",
                 () -> Commit.lock(calls, List.of(KEY), PATIENT)
                         .join()
                         .map(locks::add)
                         .isPresent());
-        Awaiting.until(
-                "their end", () -> !sent(OperationType.OPERATION_TYPE_ABORT).isEmpty());
+        Await.until("their end", () -> !sent(OperationType.OPERATION_TYPE_ABORT).isEmpty());
         fake.server(1).resetCounts();
 
         client.put(KEY, KEY, WRITE).join();

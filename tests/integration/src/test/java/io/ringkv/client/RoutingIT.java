@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.client.fake.FakeCluster;
 import io.ringkv.client.fake.FakeServer;
 import io.ringkv.client.fake.Reaction;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.Request;
@@ -100,7 +101,7 @@ final class RoutingIT {
         FakeServer next = cluster.followerOf(KEY);
         cluster.shardOf(KEY).setLeader(next.id());
         cluster.publishLeader(cluster.shardOf(KEY).record().id(), next.id(), 5);
-        Awaiting.until(() -> blocking.locate(KEY).leader().orElseThrow().id().equals(next.id()));
+        Await.until(() -> blocking.locate(KEY).leader().orElseThrow().id().equals(next.id()));
         cluster.servers().forEach(FakeServer::resetCounts);
 
         blocking.get(KEY);
@@ -165,7 +166,7 @@ final class RoutingIT {
 
             cluster.publish(2);
 
-            Awaiting.until(() -> other.blocking().shardMap().ringEpoch() == 2);
+            Await.until(() -> other.blocking().shardMap().ringEpoch() == 2);
         }
     }
 

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.ringkv.client.fake.FakeCluster;
 import io.ringkv.client.fake.FakeServer;
 import io.ringkv.client.fake.Reaction;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.Entry;
@@ -45,7 +46,7 @@ final class ScanIT {
     void waitsForShardsAsLongAsItMay() {
         blocking.put(Bytes.utf8("a"), Bytes.utf8("1"));
         cluster.publishWithoutShards(2);
-        Awaiting.until(() -> client.shardMap().join().shards().isEmpty());
+        Await.until(() -> client.shardMap().join().shards().isEmpty());
 
         CompletableFuture<ScanPage> page = client.scan(ScanRequest.all()).nextPage();
         CompletableFuture<MultiGetResult> read = client.multiGet(List.of(Bytes.utf8("a")));
@@ -270,17 +271,17 @@ final class ScanIT {
                 return request.getShard() == 1 ? page(0, "a", "c") : page(100, "b", "d");
             });
             CompletableFuture<ScanPage> scan = busy.scan(ScanRequest.all()).nextPage();
-            Awaiting.until(() -> count(server, OperationType.OPERATION_TYPE_SCAN) >= 4);
+            Await.until(() -> count(server, OperationType.OPERATION_TYPE_SCAN) >= 4);
             // The first page makes room for one request, which a read takes before the second page comes.
-            Awaiting.until(() -> isAccepted(busy));
+            Await.until(() -> isAccepted(busy));
 
             assertThatThrownBy(scan::join)
                     .cause()
                     .isInstanceOfSatisfying(
                             RingKvException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CLIENT_QUEUE_FULL));
             server.script(request -> Reaction.SERVE);
-            Awaiting.until(() -> isAccepted(busy));
-            Awaiting.until(() -> count(server, OperationType.OPERATION_TYPE_GET) >= 3);
+            Await.until(() -> isAccepted(busy));
+            Await.until(() -> count(server, OperationType.OPERATION_TYPE_GET) >= 3);
             assertThat(server.streamsOpened()).isEqualTo(streams);
         }
     }
@@ -298,7 +299,7 @@ final class ScanIT {
                             : Reaction.answer(FakeServer.refuse(ErrorCode.FORBIDDEN)));
             ScanCursor scan = reader.scan(ScanRequest.all().withPageEntries(1));
             assertThat(scan.nextPage().join().entries()).hasSize(1);
-            Awaiting.until(() -> asked.get() == 2);
+            Await.until(() -> asked.get() == 2);
 
             assertThatThrownBy(() -> {
                         while (scan.nextPage().join().more()) {

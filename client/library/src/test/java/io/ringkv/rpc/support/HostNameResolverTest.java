@@ -7,7 +7,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyServerBuilder;
-import io.ringkv.client.Awaiting;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.ClusterGrpc;
@@ -50,7 +50,7 @@ class HostNameResolverTest {
             assertThat(logged).noneMatch(line -> line.contains("late.test"));
 
             resolves.set(true);
-            Awaiting.until(
+            Await.until(
                     "the reply of a server without services",
                     () -> failureOfCall(channel).code() == ErrorCode.OPERATION_UNSUPPORTED);
             channel.shutdownNow();

@@ -2,7 +2,7 @@ package io.ringkv.rpc.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ringkv.client.Awaiting;
+import io.ringkv.common.Await;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -56,7 +56,7 @@ class HostWatchTest {
         watch.refresh();
         names.put("s1.test", "127.0.0.6");
 
-        Awaiting.until("the new address", () -> reports.size() == 3);
+        Await.until("the new address", () -> reports.size() == 3);
         assertThat(reports).containsExactly(List.of("127.0.0.5:1"), List.of(), List.of("127.0.0.6:1"));
     }
 

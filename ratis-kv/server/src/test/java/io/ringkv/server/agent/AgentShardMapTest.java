@@ -2,9 +2,9 @@ package io.ringkv.server.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Await;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.process.rpc.ShardMapPublisher;
-import io.ringkv.server.fake.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

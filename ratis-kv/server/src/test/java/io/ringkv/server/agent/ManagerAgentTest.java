@@ -2,6 +2,7 @@ package io.ringkv.server.agent;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.wire.IdMessages;
@@ -9,7 +10,6 @@ import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.ProcessIdentity;
 import io.ringkv.rpc.support.ChannelCache;
-import io.ringkv.server.fake.Await;
 import org.junit.jupiter.api.Test;
 
 /** Tests the agent against fake managers, over real connections. */

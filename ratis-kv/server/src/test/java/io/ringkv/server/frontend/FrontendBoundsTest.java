@@ -4,6 +4,7 @@ import static io.ringkv.server.frontend.FrontendHarness.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.ClientFrame;
@@ -14,7 +15,6 @@ import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import io.ringkv.rpc.ScanOp;
-import io.ringkv.server.fake.Await;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,6 +4,7 @@ import static io.ringkv.server.frontend.FrontendHarness.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.rpc.ClientFrame;
@@ -13,7 +14,6 @@ import io.ringkv.rpc.GetOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
-import io.ringkv.server.fake.Await;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.AutoClose;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
@@ -19,7 +20,6 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.ScanResult;
-import io.ringkv.server.fake.Await;
 import io.ringkv.server.fake.FakeReplica;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -5,12 +5,12 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.ringkv.common.Await;
 import io.ringkv.rpc.ExecuteReply;
 import io.ringkv.rpc.ExecuteRequest;
 import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
-import io.ringkv.server.fake.Await;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.ClientFrame;
 import io.ringkv.rpc.GetOp;
@@ -15,7 +16,6 @@ import io.ringkv.rpc.Request;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
-import io.ringkv.server.fake.Await;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.netty.channel.DefaultEventLoop;
+import io.ringkv.common.Await;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerRecord;
@@ -11,7 +12,6 @@ import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.PeerReport;
 import io.ringkv.server.barrier.PeerConfirmations;
-import io.ringkv.server.fake.Await;
 import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.ringkv.server.replica;
 
 import com.google.protobuf.ByteString;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.ringkv.common.Await;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -26,7 +27,6 @@ import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotPermit;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.engine.WriteBufferBudget;
-import io.ringkv.server.fake.Await;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogOperationType;

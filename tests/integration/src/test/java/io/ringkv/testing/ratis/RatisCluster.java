@@ -1,5 +1,6 @@
 package io.ringkv.testing.ratis;
 
+import io.ringkv.common.Await;
 import io.ringkv.testing.ratis.LinkFaults.Fault;
 import io.ringkv.testing.ratis.LinkFaults.Traffic;
 import java.io.IOException;

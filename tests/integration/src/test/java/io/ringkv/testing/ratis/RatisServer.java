@@ -1,5 +1,6 @@
 package io.ringkv.testing.ratis;
 
+import io.ringkv.common.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
