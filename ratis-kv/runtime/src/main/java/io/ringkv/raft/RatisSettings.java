@@ -11,6 +11,7 @@ import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.apache.ratis.RaftConfigKeys;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -141,94 +142,35 @@ public record RatisSettings(
                 RaftTls.OFF);
     }
 
-    /** The same with other election timeouts. */
+    /** Returns a copy with other election timeouts. */
     public RatisSettings withElectionTimeoutMillis(int min, int max) {
-        return new RatisSettings(
-                storageDirectory,
-                removedDirectory,
-                host,
-                port,
-                min,
-                max,
-                entryByteLimit,
-                writeBufferBytes,
-                segmentBytes,
-                segmentCacheBytes,
-                freeSpaceMinBytes,
-                snapshotBytesPerSecond,
-                tls);
+        return with(copy -> {
+            copy.electionTimeoutMinMillis = min;
+            copy.electionTimeoutMaxMillis = max;
+        });
     }
 
-    /** The same with another least free disk space. */
+    /** Returns a copy with another least free disk space. */
     public RatisSettings withFreeSpaceMinBytes(long bytes) {
-        return new RatisSettings(
-                storageDirectory,
-                removedDirectory,
-                host,
-                port,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                entryByteLimit,
-                writeBufferBytes,
-                segmentBytes,
-                segmentCacheBytes,
-                bytes,
-                snapshotBytesPerSecond,
-                tls);
+        return with(copy -> copy.freeSpaceMinBytes = bytes);
     }
 
-    /** The same with another rate at which snapshots are sent. */
+    /** Returns a copy with another rate at which snapshots are sent. */
     public RatisSettings withSnapshotBytesPerSecond(long bytes) {
-        return new RatisSettings(
-                storageDirectory,
-                removedDirectory,
-                host,
-                port,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                entryByteLimit,
-                writeBufferBytes,
-                segmentBytes,
-                segmentCacheBytes,
-                freeSpaceMinBytes,
-                bytes,
-                tls);
+        return with(copy -> copy.snapshotBytesPerSecond = bytes);
     }
 
-    /** The same with another size of log files and of the cache for them (twice that size). */
+    /** Returns a copy with another size of log files and of the cache for them (twice that size). */
     public RatisSettings withSegmentBytes(int bytes) {
-        return new RatisSettings(
-                storageDirectory,
-                removedDirectory,
-                host,
-                port,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                entryByteLimit,
-                writeBufferBytes,
-                bytes,
-                2 * bytes,
-                freeSpaceMinBytes,
-                snapshotBytesPerSecond,
-                tls);
+        return with(copy -> {
+            copy.segmentBytes = bytes;
+            copy.segmentCacheBytes = 2 * bytes;
+        });
     }
 
-    /** The same with TLS. */
+    /** Returns a copy with TLS. */
     public RatisSettings withTls(RaftTls changed) {
-        return new RatisSettings(
-                storageDirectory,
-                removedDirectory,
-                host,
-                port,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                entryByteLimit,
-                writeBufferBytes,
-                segmentBytes,
-                segmentCacheBytes,
-                freeSpaceMinBytes,
-                snapshotBytesPerSecond,
-                changed);
+        return with(copy -> copy.tls = changed);
     }
 
     /** Most bytes of a proposal: the entry limit less what Ratis adds. */
@@ -414,5 +356,35 @@ public record RatisSettings(
         if (!valid) {
             throw new RingKvException(ErrorCode.INVALID_CONFIG_VALUE, sentence);
         }
+    }
+
+    private RatisSettings with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return new RatisSettings(
+                storageDirectory,
+                removedDirectory,
+                host,
+                port,
+                copy.electionTimeoutMinMillis,
+                copy.electionTimeoutMaxMillis,
+                entryByteLimit,
+                writeBufferBytes,
+                copy.segmentBytes,
+                copy.segmentCacheBytes,
+                copy.freeSpaceMinBytes,
+                copy.snapshotBytesPerSecond,
+                copy.tls);
+    }
+
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        int electionTimeoutMinMillis = electionTimeoutMinMillis();
+        int electionTimeoutMaxMillis = electionTimeoutMaxMillis();
+        int segmentBytes = segmentBytes();
+        int segmentCacheBytes = segmentCacheBytes();
+        long freeSpaceMinBytes = freeSpaceMinBytes();
+        long snapshotBytesPerSecond = snapshotBytesPerSecond();
+        RaftTls tls = tls();
     }
 }

@@ -105,7 +105,7 @@ public record ManagerConfig(
                 3_000);
     }
 
-    /** The same with a display name. */
+    /** Returns a copy with a display name. */
     public ManagerConfig withLabel(String newLabel) {
         return with(copy -> copy.label = newLabel);
     }
@@ -115,17 +115,17 @@ public record ManagerConfig(
         return with(copy -> copy.bootIds = source);
     }
 
-    /** The same with other ports. */
+    /** Returns a copy with other ports. */
     public ManagerConfig withPorts(int client, int peer, int raft) {
         return with(copy -> copy.ports = new Ports(client, peer, raft));
     }
 
-    /** The same with other heartbeat timeouts. */
+    /** Returns a copy with other heartbeat timeouts. */
     public ManagerConfig withLiveness(LivenessLimits limits) {
         return with(copy -> copy.liveness = limits);
     }
 
-    /** The same with other election timeouts. */
+    /** Returns a copy with other election timeouts. */
     public ManagerConfig withElectionTimeoutMillis(int min, int max) {
         return with(copy -> {
             copy.electionTimeoutMinMillis = min;
@@ -133,7 +133,7 @@ public record ManagerConfig(
         });
     }
 
-    /** The same with other settings of operations. */
+    /** Returns a copy with other settings of operations. */
     public ManagerConfig withOperations(OperationSettings settings) {
         return with(copy -> copy.operations = settings);
     }
@@ -143,76 +143,56 @@ public record ManagerConfig(
         return with(copy -> copy.join = addresses);
     }
 
-    /** The same with other limits for members. */
+    /** Returns a copy with other limits for members. */
     public ManagerConfig withMembers(RosterLimits limits) {
         return with(copy -> copy.members = limits);
     }
 
-    /** The same with other loops for its connections. */
+    /** Returns a copy with other loops for its connections. */
     public ManagerConfig withEventLoops(Supplier<EventLoops> loops) {
         return with(copy -> copy.eventLoops = loops);
     }
 
-    /** The same with other TLS settings. */
+    /** Returns a copy with other TLS settings. */
     public ManagerConfig withTls(TlsConfig settings) {
         return with(copy -> copy.tls = settings);
     }
 
     private ManagerConfig with(Consumer<Copy> change) {
-        Copy copy = new Copy(this);
+        Copy copy = new Copy();
         change.accept(copy);
-        return copy.toConfig();
+        return new ManagerConfig(
+                dataDirectory,
+                copy.bootIds,
+                copy.label,
+                copy.join,
+                listenHost,
+                advertiseHost,
+                copy.ports,
+                copy.liveness,
+                copy.operations,
+                copy.members,
+                copy.electionTimeoutMinMillis,
+                copy.electionTimeoutMaxMillis,
+                freeSpaceMinBytes,
+                copy.eventLoops,
+                gateway,
+                copy.tls,
+                stopTimeoutMillis);
     }
 
-    /** A mutable copy, used by the {@code with...} methods. */
-    private static final class Copy {
-        private final ManagerConfig original;
-        private BootIdSource bootIds;
-        private String label;
-        private List<HostPort> join;
-        private Ports ports;
-        private LivenessLimits liveness;
-        private OperationSettings operations;
-        private RosterLimits members;
-        private int electionTimeoutMinMillis;
-        private int electionTimeoutMaxMillis;
-        private Supplier<EventLoops> eventLoops;
-        private TlsConfig tls;
-
-        Copy(ManagerConfig original) {
-            this.original = original;
-            this.bootIds = original.bootIds;
-            this.label = original.label;
-            this.join = original.join;
-            this.ports = original.ports;
-            this.liveness = original.liveness;
-            this.operations = original.operations;
-            this.members = original.members;
-            this.electionTimeoutMinMillis = original.electionTimeoutMinMillis;
-            this.electionTimeoutMaxMillis = original.electionTimeoutMaxMillis;
-            this.eventLoops = original.eventLoops;
-            this.tls = original.tls;
-        }
-
-        ManagerConfig toConfig() {
-            return new ManagerConfig(
-                    original.dataDirectory,
-                    bootIds,
-                    label,
-                    join,
-                    original.listenHost,
-                    original.advertiseHost,
-                    ports,
-                    liveness,
-                    operations,
-                    members,
-                    electionTimeoutMinMillis,
-                    electionTimeoutMaxMillis,
-                    original.freeSpaceMinBytes,
-                    eventLoops,
-                    original.gateway,
-                    tls,
-                    original.stopTimeoutMillis);
-        }
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        BootIdSource bootIds = bootIds();
+        String label = label();
+        List<HostPort> join = join();
+        Ports ports = ports();
+        LivenessLimits liveness = liveness();
+        OperationSettings operations = operations();
+        RosterLimits members = members();
+        int electionTimeoutMinMillis = electionTimeoutMinMillis();
+        int electionTimeoutMaxMillis = electionTimeoutMaxMillis();
+        Supplier<EventLoops> eventLoops = eventLoops();
+        TlsConfig tls = tls();
     }
 }

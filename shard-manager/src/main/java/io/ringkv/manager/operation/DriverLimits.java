@@ -51,7 +51,7 @@ public record DriverLimits(
         return stepMillis + dataBytes / SLOWEST_COPY_BYTES_PER_MILLI;
     }
 
-    /** The same with other times after which steps are aborted. */
+    /** Returns a copy with other times after which steps are aborted. */
     public DriverLimits withTimeouts(long newStepMillis, long newAddMillis) {
         return new DriverLimits(
                 voterSilentMillis,

@@ -112,7 +112,7 @@ public record Operations(
         return new Operations(started, paused, running, finished, all, splitPolicy);
     }
 
-    /** The same without anything to be deleted of this shard at this server. */
+    /** Returns a copy without anything to be deleted of this shard at this server. */
     public Operations without(ShardId shard, ServerId server) {
         List<PendingDeletion> others = deletions.stream()
                 .filter(deletion -> !deletion.isAt(shard, server))
@@ -120,7 +120,7 @@ public record Operations(
         return new Operations(started, paused, running, finished, others, splitPolicy);
     }
 
-    /** The same without anything to be deleted at this server. */
+    /** Returns a copy without anything to be deleted at this server. */
     public Operations without(ServerId server) {
         List<PendingDeletion> others = deletions.stream()
                 .filter(deletion -> !deletion.server().equals(server))

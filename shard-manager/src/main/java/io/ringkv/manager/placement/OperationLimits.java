@@ -51,7 +51,7 @@ public record OperationLimits(
         }
     }
 
-    /** The same with other numbers of operations at once. */
+    /** Returns a copy with other numbers of operations at once. */
     public OperationLimits withCounts(int perServer, int perCluster, int transfers, int servers) {
         return new OperationLimits(perServer, perCluster, transfers, servers, bytesPerSecond, overheadMillis);
     }

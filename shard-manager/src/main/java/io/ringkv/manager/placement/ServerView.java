@@ -3,6 +3,7 @@ package io.ringkv.manager.placement;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.shardmap.ServerState;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * A server as the planner sees it.
@@ -55,129 +56,74 @@ public record ServerView(
 
     /** The same server in another state. */
     public ServerView withState(ServerState newState) {
-        return new ServerView(
-                server,
-                label,
-                zone,
-                newState,
-                isHeard,
-                isInMaintenance,
-                isReadOnly,
-                isAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                replicasMax);
+        return with(copy -> copy.state = newState);
     }
 
     /** The same server, responsive or not. */
     public ServerView withHeard(boolean newHeard) {
-        return new ServerView(
-                server,
-                label,
-                zone,
-                state,
-                newHeard,
-                isInMaintenance,
-                isReadOnly,
-                isAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                replicasMax);
+        return with(copy -> copy.isHeard = newHeard);
     }
 
     /** The same server in another zone. */
     public ServerView withZone(String newZone) {
-        return new ServerView(
-                server,
-                label,
-                newZone,
-                state,
-                isHeard,
-                isInMaintenance,
-                isReadOnly,
-                isAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                replicasMax);
+        return with(copy -> copy.zone = newZone);
     }
 
     /** The same server in or out of maintenance. */
     public ServerView withMaintenance(boolean newMaintenance) {
-        return new ServerView(
-                server,
-                label,
-                zone,
-                state,
-                isHeard,
-                newMaintenance,
-                isReadOnly,
-                isAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                replicasMax);
+        return with(copy -> copy.isInMaintenance = newMaintenance);
     }
 
     /** The same server with another disk. */
     public ServerView withDisk(long newFreeBytes, long newTotalBytes) {
-        return new ServerView(
-                server,
-                label,
-                zone,
-                state,
-                isHeard,
-                isInMaintenance,
-                isReadOnly,
-                isAvoided,
-                newFreeBytes,
-                newTotalBytes,
-                replicasMax);
+        return with(copy -> {
+            copy.diskFreeBytes = newFreeBytes;
+            copy.diskTotalBytes = newTotalBytes;
+        });
     }
 
     /** The same server, read-only or not. */
     public ServerView withReadOnly(boolean newReadOnly) {
-        return new ServerView(
-                server,
-                label,
-                zone,
-                state,
-                isHeard,
-                isInMaintenance,
-                newReadOnly,
-                isAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                replicasMax);
+        return with(copy -> copy.isReadOnly = newReadOnly);
     }
 
     /** The same server, avoided or not. */
     public ServerView withAvoided(boolean newAvoided) {
-        return new ServerView(
-                server,
-                label,
-                zone,
-                state,
-                isHeard,
-                isInMaintenance,
-                isReadOnly,
-                newAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                replicasMax);
+        return with(copy -> copy.isAvoided = newAvoided);
     }
 
     /** The same server with another replica limit. */
     public ServerView withReplicasMax(int newReplicasMax) {
+        return with(copy -> copy.replicasMax = newReplicasMax);
+    }
+
+    private ServerView with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new ServerView(
                 server,
                 label,
-                zone,
-                state,
-                isHeard,
-                isInMaintenance,
-                isReadOnly,
-                isAvoided,
-                diskFreeBytes,
-                diskTotalBytes,
-                newReplicasMax);
+                copy.zone,
+                copy.state,
+                copy.isHeard,
+                copy.isInMaintenance,
+                copy.isReadOnly,
+                copy.isAvoided,
+                copy.diskFreeBytes,
+                copy.diskTotalBytes,
+                copy.replicasMax);
+    }
+
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        String zone = zone();
+        ServerState state = state();
+        boolean isHeard = isHeard();
+        boolean isInMaintenance = isInMaintenance();
+        boolean isReadOnly = isReadOnly();
+        boolean isAvoided = isAvoided();
+        long diskFreeBytes = diskFreeBytes();
+        long diskTotalBytes = diskTotalBytes();
+        int replicasMax = replicasMax();
     }
 }

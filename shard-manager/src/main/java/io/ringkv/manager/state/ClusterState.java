@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,8 @@ public record ClusterState(
             0,
             Operations.NONE,
             ManagerRoster.NONE,
-            History.EMPTY);
+            History.EMPTY,
+            AccessRules.getDefaultInstance());
 
     /** @throws IllegalArgumentException if the level is not known to this version or a number is negative */
     public ClusterState {
@@ -77,30 +79,6 @@ public record ClusterState(
         Objects.requireNonNull(operations, "operations");
         Objects.requireNonNull(managers, "managers");
         Objects.requireNonNull(history, "history");
-    }
-
-    /** A state without users. */
-    public ClusterState(
-            int level,
-            @Nullable BootstrapRecord bootstrapRecord,
-            long ringEpoch,
-            SortedMap<ShardId, ManagedShard> shards,
-            SortedMap<ServerId, RegisteredServer> servers,
-            int replicationFactor,
-            Operations operations,
-            ManagerRoster managers,
-            History history) {
-        this(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                replicationFactor,
-                operations,
-                managers,
-                history,
-                AccessRules.getDefaultInstance());
     }
 
     /** Whether the cluster has been created. */
@@ -263,77 +241,31 @@ public record ClusterState(
     }
 
     public ClusterState withLevel(int newLevel) {
-        return new ClusterState(
-                newLevel,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                replicationFactor,
-                operations,
-                managers,
-                history,
-                access);
+        return with(copy -> copy.level = newLevel);
     }
 
     public ClusterState withBootstrapRecord(BootstrapRecord newBootstrapRecord) {
-        return new ClusterState(
-                level,
-                newBootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                newBootstrapRecord.settings().replicationFactor(),
-                operations,
-                ManagerRoster.initial(newBootstrapRecord.managers()),
-                history,
-                access);
+        return with(copy -> {
+            copy.bootstrapRecord = newBootstrapRecord;
+            copy.replicationFactor = newBootstrapRecord.settings().replicationFactor();
+            copy.managers = ManagerRoster.initial(newBootstrapRecord.managers());
+        });
     }
 
     public ClusterState withServer(RegisteredServer server) {
         SortedMap<ServerId, RegisteredServer> changed = new TreeMap<>(servers);
         changed.put(server.record().id(), server);
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                changed,
-                replicationFactor,
-                operations,
-                managers,
-                history,
-                access);
+        return with(copy -> copy.servers = changed);
     }
 
     public ClusterState withShards(Iterable<ManagedShard> newer) {
         SortedMap<ShardId, ManagedShard> changed = new TreeMap<>(shards);
         newer.forEach(shard -> changed.put(shard.record().id(), shard));
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                changed,
-                servers,
-                replicationFactor,
-                operations,
-                managers,
-                history,
-                access);
+        return with(copy -> copy.shards = changed);
     }
 
     public ClusterState withReplicationFactor(int newReplicationFactor) {
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                newReplicationFactor,
-                operations,
-                managers,
-                history,
-                access);
+        return with(copy -> copy.replicationFactor = newReplicationFactor);
     }
 
     /**
@@ -355,59 +287,22 @@ public record ClusterState(
     }
 
     public ClusterState withOperations(Operations newer) {
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                replicationFactor,
-                newer,
-                managers,
-                history,
-                access);
+        return with(copy -> copy.operations = newer);
     }
 
     public ClusterState withManagers(ManagerRoster newer) {
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                replicationFactor,
-                operations,
-                newer,
-                history,
-                access);
+        return with(copy -> copy.managers = newer);
     }
 
     public ClusterState withAccess(AccessRules newer) {
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                ringEpoch,
-                shards,
-                servers,
-                replicationFactor,
-                operations,
-                managers,
-                history,
-                newer);
+        return with(copy -> copy.access = newer);
     }
 
     ClusterState withHistory(long newRingEpoch, History newHistory) {
-        return new ClusterState(
-                level,
-                bootstrapRecord,
-                newRingEpoch,
-                shards,
-                servers,
-                replicationFactor,
-                operations,
-                managers,
-                newHistory,
-                access);
+        return with(copy -> {
+            copy.ringEpoch = newRingEpoch;
+            copy.history = newHistory;
+        });
     }
 
     /** The number of the next shard that is split off. */
@@ -439,5 +334,38 @@ public record ClusterState(
     public String labelOf(ServerId server) {
         RegisteredServer known = servers.get(server);
         return known == null ? server.toString() : known.record().label();
+    }
+
+    private ClusterState with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return new ClusterState(
+                copy.level,
+                copy.bootstrapRecord,
+                copy.ringEpoch,
+                copy.shards,
+                copy.servers,
+                copy.replicationFactor,
+                copy.operations,
+                copy.managers,
+                copy.history,
+                copy.access);
+    }
+
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        int level = level();
+
+        @Nullable
+        BootstrapRecord bootstrapRecord = bootstrapRecord();
+
+        long ringEpoch = ringEpoch();
+        SortedMap<ShardId, ManagedShard> shards = shards();
+        SortedMap<ServerId, RegisteredServer> servers = servers();
+        int replicationFactor = replicationFactor();
+        Operations operations = operations();
+        ManagerRoster managers = managers();
+        History history = history();
+        AccessRules access = access();
     }
 }

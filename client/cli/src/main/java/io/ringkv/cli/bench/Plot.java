@@ -1,5 +1,6 @@
 package io.ringkv.cli.bench;
 
+import com.google.common.xml.XmlEscapers;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.List;
@@ -163,6 +164,6 @@ public final class Plot {
     }
 
     private static String escape(String text) {
-        return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
+        return XmlEscapers.xmlContentEscaper().escape(text);
     }
 }

@@ -1,5 +1,6 @@
 package io.ringkv.cli.ring;
 
+import com.google.common.xml.XmlEscapers;
 import io.ringkv.cli.output.Sizes;
 import java.util.List;
 import java.util.Locale;
@@ -307,10 +308,7 @@ public final class RingSvg {
 
     /** XML cannot represent control characters, which a zone may contain. */
     private static String escape(String text) {
-        return text.replaceAll("\\p{Cc}", "?")
-                .replace("&", "&amp;")
-                .replace("<", "&lt;")
-                .replace(">", "&gt;");
+        return XmlEscapers.xmlContentEscaper().escape(text.replaceAll("\\p{Cc}", "?"));
     }
 
     private void add(String format, Object... values) {

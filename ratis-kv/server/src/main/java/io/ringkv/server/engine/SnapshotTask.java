@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.snapshot.SnapshotContents;
 import io.ringkv.server.storage.snapshot.SnapshotWriter;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -144,7 +146,7 @@ final class SnapshotTask implements Runnable {
 
     /** Waits until the task is done; returns false on timeout. */
     boolean await(long timeoutMillis) {
-        return UninterruptibleWaits.forLatch(done, timeoutMillis);
+        return Uninterruptibles.awaitUninterruptibly(done, timeoutMillis, TimeUnit.MILLISECONDS);
     }
 
     /** Hands the file to the first caller; null if there is none. */

@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore;
 import io.ringkv.server.storage.StoreProvider;
@@ -7,6 +8,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -140,7 +142,7 @@ final class StoreHandle {
      */
     boolean retire(long timeoutMillis) {
         release();
-        if (!UninterruptibleWaits.forLatch(unused, timeoutMillis)) {
+        if (!Uninterruptibles.awaitUninterruptibly(unused, timeoutMillis, TimeUnit.MILLISECONDS)) {
             discarding = true;
         }
         return unused.getCount() == 0 && closing.compareAndSet(false, true);

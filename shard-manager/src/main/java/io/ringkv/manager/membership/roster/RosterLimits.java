@@ -27,12 +27,12 @@ public record RosterLimits(
         }
     }
 
-    /** The same with another time after which members are replaced. */
+    /** Returns a copy with another time after which members are replaced. */
     public RosterLimits withReplaceAfterMillis(long millis) {
         return new RosterLimits(millis, changeMillis, silentMillis, behindEntries, standbySilentMillis);
     }
 
-    /** The same with another time for one change. */
+    /** Returns a copy with another time for one change. */
     public RosterLimits withChangeMillis(long millis) {
         return new RosterLimits(replaceAfterMillis, millis, silentMillis, behindEntries, standbySilentMillis);
     }

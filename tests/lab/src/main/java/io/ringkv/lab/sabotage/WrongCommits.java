@@ -15,6 +15,7 @@ import io.ringkv.rpc.TxnPart;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.Protobuf;
+import io.ringkv.testing.ForwardingClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

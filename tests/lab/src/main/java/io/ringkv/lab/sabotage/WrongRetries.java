@@ -9,6 +9,7 @@ import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.testing.ForwardingClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 

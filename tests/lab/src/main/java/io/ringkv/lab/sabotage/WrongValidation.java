@@ -8,6 +8,7 @@ import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.main.ServerParts;
+import io.ringkv.testing.ForwardingClient;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;

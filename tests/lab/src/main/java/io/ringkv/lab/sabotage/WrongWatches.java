@@ -8,6 +8,7 @@ import io.ringkv.rpc.ChangesResult;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.query.QueryResult;
+import io.ringkv.testing.ForwardingClient;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

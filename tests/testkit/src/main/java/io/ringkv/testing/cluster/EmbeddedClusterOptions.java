@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,115 +101,69 @@ public record EmbeddedClusterOptions(
 
     /** Returns a copy with a different number of managers. */
     public EmbeddedClusterOptions withManagers(int changed) {
-        return new EmbeddedClusterOptions(
-                servers,
-                changed,
-                shards,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                tls,
-                autoSplit);
+        return with(copy -> copy.managers = changed);
     }
 
     /** Returns a copy with a different number of shards. */
     public EmbeddedClusterOptions withShards(int changed) {
-        return new EmbeddedClusterOptions(
-                servers,
-                managers,
-                changed,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                tls,
-                autoSplit);
+        return with(copy -> copy.shards = changed);
     }
 
     /** Returns a copy with a different replication factor. */
     public EmbeddedClusterOptions withReplicationFactor(int changed) {
-        return new EmbeddedClusterOptions(
-                servers,
-                managers,
-                shards,
-                changed,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                tls,
-                autoSplit);
+        return with(copy -> copy.replicationFactor = changed);
     }
 
     /** Returns a copy that keeps the data in this directory, which is not deleted on close. */
     public EmbeddedClusterOptions withDirectory(Path changed) {
-        return new EmbeddedClusterOptions(
-                servers,
-                managers,
-                shards,
-                replicationFactor,
-                changed,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                tls,
-                autoSplit);
+        return with(copy -> copy.directory = changed);
     }
 
     /** Returns a copy with or without TLS. */
     public EmbeddedClusterOptions withTls(boolean changed) {
-        return new EmbeddedClusterOptions(
-                servers,
-                managers,
-                shards,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                changed,
-                autoSplit);
+        return with(copy -> copy.tls = changed);
     }
 
     /** Returns a copy with or without automatic splitting. */
     public EmbeddedClusterOptions withAutoSplit(boolean changed) {
-        return new EmbeddedClusterOptions(
-                servers,
-                managers,
-                shards,
-                replicationFactor,
-                directory,
-                downAfter,
-                electionTimeoutMinMillis,
-                electionTimeoutMaxMillis,
-                serverSettings,
-                tls,
-                changed);
+        return with(copy -> copy.autoSplit = changed);
     }
 
     /** Returns a copy with one more setting for all servers. */
     public EmbeddedClusterOptions withServerSetting(String key, String value) {
         Map<String, String> changed = new TreeMap<>(serverSettings);
         changed.put(key, value);
+        return with(copy -> copy.serverSettings = changed);
+    }
+
+    private EmbeddedClusterOptions with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
         return new EmbeddedClusterOptions(
                 servers,
-                managers,
-                shards,
-                replicationFactor,
-                directory,
+                copy.managers,
+                copy.shards,
+                copy.replicationFactor,
+                copy.directory,
                 downAfter,
                 electionTimeoutMinMillis,
                 electionTimeoutMaxMillis,
-                changed,
-                tls,
-                autoSplit);
+                copy.serverSettings,
+                copy.tls,
+                copy.autoSplit);
+    }
+
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        int managers = managers();
+        int shards = shards();
+        int replicationFactor = replicationFactor();
+
+        @Nullable
+        Path directory = directory();
+
+        Map<String, String> serverSettings = serverSettings();
+        boolean tls = tls();
+        boolean autoSplit = autoSplit();
     }
 }

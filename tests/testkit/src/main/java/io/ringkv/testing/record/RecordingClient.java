@@ -2,30 +2,23 @@ package io.ringkv.testing.record;
 
 import io.ringkv.client.Batch;
 import io.ringkv.client.BatchResult;
-import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
-import io.ringkv.client.ClusterAdmin;
 import io.ringkv.client.CompareAndSetResult;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.DeleteResult;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.GetResult;
 import io.ringkv.client.IncrementResult;
-import io.ringkv.client.KeyLocation;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.MultiGetResult;
 import io.ringkv.client.PutResult;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
-import io.ringkv.client.ScanCursor;
-import io.ringkv.client.ScanRequest;
-import io.ringkv.client.SessionToken;
 import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.shardmap.ShardMap;
-import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.testing.ForwardingClient;
 import io.ringkv.testing.lab.history.Datum;
 import io.ringkv.testing.lab.history.Function;
 import io.ringkv.testing.lab.history.Operation;
@@ -41,19 +34,16 @@ import java.util.function.Supplier;
 /**
  * A client that delegates to another and records the operations on single keys. The completion is recorded before the
  * caller sees it, so that the caller's next operation begins later in the history. Safe for use by any thread.
+ * Transactions, watches, leases and locks are not recorded.
  */
-final class RecordingClient implements RingKvClient {
+final class RecordingClient extends ForwardingClient {
     private final RingKvClient client;
     private final HistoryRecorder recorder;
 
     RecordingClient(RingKvClient client, HistoryRecorder recorder) {
+        super(client);
         this.client = client;
         this.recorder = recorder;
-    }
-
-    @Override
-    public BlockingRingKvClient blocking() {
-        return new BlockingRingKvClient(this);
     }
 
     @Override
@@ -206,51 +196,5 @@ final class RecordingClient implements RingKvClient {
 
     private static Datum datum(Bytes value) {
         return Datum.of(HistoryRecorder.text(value));
-    }
-
-    @Override
-    public ScanCursor scan(ScanRequest request) {
-        return client.scan(request);
-    }
-
-    @Override
-    public CompletableFuture<ShardMap> shardMap() {
-        return client.shardMap();
-    }
-
-    @Override
-    public CompletableFuture<KeyLocation> locate(Bytes key) {
-        return client.locate(key);
-    }
-
-    @Override
-    public ClusterAdmin admin() {
-        return client.admin();
-    }
-
-    @Override
-    public CompletableFuture<ClusterStatus> status(ReadOptions options) {
-        return client.status(options);
-    }
-
-    @Override
-    public CompletableFuture<SessionToken> sessionToken() {
-        return client.sessionToken();
-    }
-
-    @Override
-    public CompletableFuture<Void> joinSession(SessionToken token) {
-        return client.joinSession(token);
-    }
-
-    /** Transactions, watches, leases and locks are not recorded. */
-    @Override
-    public RingKvClient unwrap() {
-        return client.unwrap();
-    }
-
-    @Override
-    public void close() {
-        client.close();
     }
 }

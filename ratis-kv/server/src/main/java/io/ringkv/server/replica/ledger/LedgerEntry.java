@@ -4,6 +4,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * The durable record of a replica that this server hosts or has hosted: one incarnation of a shard.
@@ -133,19 +134,7 @@ public record LedgerEntry(
     }
 
     public LedgerEntry withRestoreRevision(long revision) {
-        return new LedgerEntry(
-                shard,
-                group,
-                incarnation,
-                state,
-                replicaEpoch,
-                managerTerm,
-                range,
-                rangeEpoch,
-                level,
-                committedFloor,
-                reason,
-                revision);
+        return with(copy -> copy.restoreRevision = revision);
     }
 
     /** The index that its log must reach. A joining replica may hold any prefix of the shard's log. */
@@ -162,57 +151,55 @@ public record LedgerEntry(
     }
 
     public LedgerEntry withState(State newState, String newReason) {
-        return new LedgerEntry(
-                shard,
-                group,
-                incarnation,
-                newState,
-                replicaEpoch,
-                managerTerm,
-                range,
-                rangeEpoch,
-                level,
-                committedFloor,
-                newReason,
-                restoreRevision);
+        return with(copy -> {
+            copy.state = newState;
+            copy.reason = newReason;
+        });
     }
 
     /** Returns a copy with this floor, unless the current one is higher. */
     public LedgerEntry withFloor(long index) {
-        return new LedgerEntry(
-                shard,
-                group,
-                incarnation,
-                state,
-                replicaEpoch,
-                managerTerm,
-                range,
-                rangeEpoch,
-                level,
-                Math.max(committedFloor, index),
-                reason,
-                restoreRevision);
+        return with(copy -> copy.committedFloor = Math.max(committedFloor, index));
     }
 
     /** Returns a copy with this epoch and term, unless the current ones are higher. */
     public LedgerEntry withEpoch(long epoch, long term) {
-        return new LedgerEntry(
-                shard,
-                group,
-                incarnation,
-                state,
-                Math.max(replicaEpoch, epoch),
-                Math.max(managerTerm, term),
-                range,
-                rangeEpoch,
-                level,
-                committedFloor,
-                reason,
-                restoreRevision);
+        return with(copy -> {
+            copy.replicaEpoch = Math.max(replicaEpoch, epoch);
+            copy.managerTerm = Math.max(managerTerm, term);
+        });
     }
 
     /** Whether the replica exists or is being created. */
     public boolean exists() {
         return state != State.REMOVED && state != State.LOST;
+    }
+
+    private LedgerEntry with(Consumer<Copy> change) {
+        Copy copy = new Copy();
+        change.accept(copy);
+        return new LedgerEntry(
+                shard,
+                group,
+                incarnation,
+                copy.state,
+                copy.replicaEpoch,
+                copy.managerTerm,
+                range,
+                rangeEpoch,
+                level,
+                copy.committedFloor,
+                copy.reason,
+                copy.restoreRevision);
+    }
+
+    /** The components that a copy may change, so that callers set them by name. */
+    private final class Copy {
+        State state = state();
+        long replicaEpoch = replicaEpoch();
+        long managerTerm = managerTerm();
+        long committedFloor = committedFloor();
+        String reason = reason();
+        long restoreRevision = restoreRevision();
     }
 }

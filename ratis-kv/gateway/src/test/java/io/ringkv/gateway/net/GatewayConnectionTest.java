@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-class ConnectionTest {
+class GatewayConnectionTest {
     private static final int MIB = 1 << 20;
 
     private final List<String> started = new ArrayList<>();

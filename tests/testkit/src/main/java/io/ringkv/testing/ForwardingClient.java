@@ -1,4 +1,4 @@
-package io.ringkv.lab.sabotage;
+package io.ringkv.testing;
 
 import io.ringkv.client.Batch;
 import io.ringkv.client.BatchResult;
@@ -24,11 +24,11 @@ import io.ringkv.rpc.ClusterStatus;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 
-/** A client that delegates to another. Each subclass introduces one bug. */
-class ForwardingClient implements RingKvClient {
+/** A client that delegates to another. The base of the recording client and of the lab's faulty ones; not API. */
+public class ForwardingClient implements RingKvClient {
     private final RingKvClient real;
 
-    ForwardingClient(RingKvClient real) {
+    public ForwardingClient(RingKvClient real) {
         this.real = real;
     }
 
