@@ -150,7 +150,7 @@ public record RatisSettings(
         });
     }
 
-    /** Returns a copy with another least free disk space. */
+    /** Returns a copy with another minimum of free disk space. */
     public RatisSettings withFreeSpaceMinBytes(long bytes) {
         return with(copy -> copy.freeSpaceMinBytes = bytes);
     }

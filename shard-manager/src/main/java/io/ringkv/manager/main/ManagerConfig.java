@@ -56,8 +56,7 @@ public record ManagerConfig(
         Supplier<EventLoops> eventLoops,
         GatewayConfig gateway,
         TlsConfig tls,
-        long stopTimeoutMillis)
-        implements ProcessConfig {
+        long stopTimeoutMillis) {
 
     private static final LivenessLimits DEFAULT_LIVENESS = new LivenessLimits(500, 3_000, 60_000);
 
@@ -156,6 +155,10 @@ public record ManagerConfig(
     /** Returns a copy with other TLS settings. */
     public ManagerConfig withTls(TlsConfig settings) {
         return with(copy -> copy.tls = settings);
+    }
+
+    ProcessConfig process() {
+        return new ProcessConfig(listenHost, advertiseHost, ports, join, eventLoops, gateway, tls);
     }
 
     private ManagerConfig with(Consumer<Copy> change) {

@@ -113,7 +113,8 @@ public final class ManagerProcess implements AutoCloseable {
             throws IOException {
         this.config = config;
         this.closing = closing;
-        this.runtime = new ProcessRuntime<>(Role.MANAGER, config, this::openDirectory, clock, wallClock, closing);
+        this.runtime =
+                new ProcessRuntime<>(Role.MANAGER, config.process(), this::openDirectory, clock, wallClock, closing);
         this.directory = runtime.directory();
         this.maps = runtime.maps();
         this.loops = runtime.loops();

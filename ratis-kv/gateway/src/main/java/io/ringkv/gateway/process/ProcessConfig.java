@@ -8,21 +8,16 @@ import io.ringkv.rpc.support.HostPort;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The part of its configuration that a server or manager gives to its {@link ProcessRuntime}. */
-public interface ProcessConfig {
-
-    String listenHost();
-
-    String advertiseHost();
-
-    Ports ports();
-
-    /** Client addresses of the cluster to join. */
-    List<HostPort> join();
-
-    Supplier<EventLoops> eventLoops();
-
-    GatewayConfig gateway();
-
-    TlsConfig tls();
-}
+/**
+ * The part of its configuration that a server or manager gives to its {@link ProcessRuntime}.
+ *
+ * @param join client addresses of the cluster to join
+ */
+public record ProcessConfig(
+        String listenHost,
+        String advertiseHost,
+        Ports ports,
+        List<HostPort> join,
+        Supplier<EventLoops> eventLoops,
+        GatewayConfig gateway,
+        TlsConfig tls) {}

@@ -77,8 +77,7 @@ public record ServerConfig(
         GatewayConfig gateway,
         TlsConfig tls,
         Cache cache,
-        MemoryBudget memory)
-        implements ProcessConfig {
+        MemoryBudget memory) {
 
     /** The dimensions of the read cache. Its size is 0 if it is off. */
     public record Cache(int sets, int ways, long bytes) {
@@ -104,16 +103,6 @@ public record ServerConfig(
             LimitChecks.checkLabel(label);
         }
         ProcessSettings.checkReachable("server", advertiseHost);
-    }
-
-    @Override
-    public Ports ports() {
-        return Ports.from(basePort);
-    }
-
-    @Override
-    public List<HostPort> join() {
-        return agent.joinAddresses();
     }
 
     /** The former name of {@link #frontend()}, kept for source compatibility. */
@@ -182,6 +171,11 @@ public record ServerConfig(
                 TlsConfig.of(config),
                 cache(config, memory),
                 memory);
+    }
+
+    ProcessConfig process() {
+        return new ProcessConfig(
+                listenHost, advertiseHost, Ports.from(basePort), agent.joinAddresses(), eventLoops, gateway, tls);
     }
 
     long writeBufferBytes() {

@@ -145,7 +145,8 @@ public final class ServerProcess implements AutoCloseable {
         this.config = config;
         this.parts = parts;
         this.closing = closing;
-        this.runtime = new ProcessRuntime<>(Role.SERVER, config, this::openDirectory, clock, wallClock, closing);
+        this.runtime =
+                new ProcessRuntime<>(Role.SERVER, config.process(), this::openDirectory, clock, wallClock, closing);
         this.directory = runtime.directory();
         this.maps = runtime.maps();
         this.meters = metrics().registry();
@@ -154,7 +155,7 @@ public final class ServerProcess implements AutoCloseable {
         directory.checkLabel(identity.label(), config.label());
         this.cluster = identity.cluster() == null ? ByteString.EMPTY : IdMessages.toBytes(identity.cluster());
         ProcessAddresses former = identity.addresses();
-        Ports ports = config.ports().keeping(config.advertiseHost(), former);
+        Ports ports = config.process().ports().keeping(config.advertiseHost(), former);
         boolean hasMoved = runtime.checkAddress(
                 ports, former, "Server " + identity.label(), identity.id().value());
         EventLoops loops = runtime.loops();
