@@ -52,6 +52,11 @@ public final class Lease implements AutoCloseable {
         return !ended.isDone() && remainingNanos() > 0;
     }
 
+    /** How long it is certain not to expire, even if no further renewal succeeds; zero once it has ended. */
+    public Duration remaining() {
+        return Duration.ofNanos(ended.isDone() ? 0 : Math.max(0, remainingNanos()));
+    }
+
     /** Completes when the lease is lost, revoked or closed, or its client is closed. */
     public CompletableFuture<Void> whenEnded() {
         return ended.handle((result, failure) -> null);

@@ -7,11 +7,8 @@ import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.DistributedLock;
-import io.ringkv.client.FencingToken;
-import io.ringkv.client.KeyValue;
 import io.ringkv.client.Leases;
 import io.ringkv.client.LockOptions;
-import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
@@ -83,7 +80,7 @@ abstract class HoldingCommand extends ClientCommand {
                         && releaseFindsItLost(acquired.join(), console);
             }
             if (wasLost) {
-                throw lost(name);
+                throw LockMonitor.lost(name);
             }
             return exitCode;
         } catch (InterruptedException e) {
@@ -116,35 +113,6 @@ abstract class HoldingCommand extends ClientCommand {
         }
     }
 
-    /**
-     * Waits for a result while the lock is held. The lease does not notice when somebody deletes the lock's key, so the key
-     * is read every second.
-     *
-     * @throws RingKvException LOCK_LOST
-     */
-    static int whileHeld(RingKvClient client, DistributedLock lock, CompletableFuture<Integer> result)
-            throws InterruptedException, ExecutionException {
-        FencingToken token = lock.token();
-        CompletableFuture<Boolean> deleted = new CompletableFuture<>();
-        CompletableFuture<Object> over = CompletableFuture.anyOf(result, lock.whenLost(), deleted);
-        while (!over.isDone()) {
-            try {
-                over.get(CHECK_SECONDS, TimeUnit.SECONDS);
-            } catch (TimeoutException stillHeld) {
-                var unused = client.get(token.lock(), ReadOptions.defaults().withMetadataOnly(true))
-                        .thenAccept(read -> {
-                            if (read.entry().map(KeyValue::createRevision).orElse(0L) != token.value()) {
-                                deleted.complete(true);
-                            }
-                        });
-            }
-        }
-        if (!result.isDone()) {
-            throw lost(token.lock());
-        }
-        return result.get();
-    }
-
     /** Prints the token, and holds the lock until the thread is interrupted or the lock is lost. */
     static int announceAndKeep(RingKvClient client, DistributedLock lock, Console console)
             throws InterruptedException, ExecutionException {
@@ -157,14 +125,6 @@ abstract class HoldingCommand extends ClientCommand {
         } else {
             console.line(Long.toString(lock.token().value()));
         }
-        return whileHeld(client, lock, new CompletableFuture<>());
-    }
-
-    private static RingKvException lost(Bytes name) {
-        return RingKvException.builder(ErrorCode.LOCK_LOST)
-                .sentence("The lock \"" + ByteText.visible(name)
-                        + "\" was lost: its lease has ended, or its key was deleted")
-                .advice("Another client may hold it now. A longer --ttl outlasts longer pauses and outages")
-                .build();
+        return new LockMonitor(client, lock).await(new CompletableFuture<>(), Duration.ZERO, () -> {});
     }
 }

@@ -63,7 +63,6 @@ public final class LockCommand extends HoldingCommand {
         Map<String, String> variables = new HashMap<>();
         variables.put("RINGKV_LOCK_NAME", name);
         variables.put("RINGKV_LOCK_TOKEN", Long.toString(lock.token().value()));
-        variables.put("RINGKV_LOCK_LEASE", lock.lease().id().toString());
         variables.put(
                 ConnectionOptions.ENDPOINTS_VARIABLE,
                 options.endpoints().stream().map(Object::toString).collect(Collectors.joining(",")));
@@ -71,9 +70,8 @@ public final class LockCommand extends HoldingCommand {
             TlsFlags.export(options.tls(), variables);
         }
         // The shell keeps standard input to itself.
-        try (ChildProcess child =
-                ChildProcess.start(command, variables, context().in().equals(System.in), killAfter)) {
-            return whileHeld(client, lock, child.exitCode());
+        try (Job job = Job.start(command, variables, context().in().equals(System.in), lock.lease(), killAfter)) {
+            return job.await(new LockMonitor(client, lock));
         }
     }
 }
