@@ -3,6 +3,7 @@ package io.ringkv.client.operation;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.OperationType;
 import java.time.Duration;
@@ -22,9 +23,6 @@ import java.util.Objects;
 public record OperationRequest(
         OperationType type, ByteString body, Target target, Consistency consistency, boolean bulk, Duration timeout) {
 
-    /** The lowest operation type that is not a write. */
-    private static final int FIRST_READ = OperationType.OPERATION_TYPE_GET_VALUE;
-
     /** No component may be null. */
     public OperationRequest {
         Objects.requireNonNull(type, "type");
@@ -36,7 +34,7 @@ public record OperationRequest(
 
     /** Whether it changes anything. */
     public boolean isWrite() {
-        return type.getNumber() < FIRST_READ;
+        return Opcode.of(type).isWrite();
     }
 
     /** Whether only the leader can serve it. */

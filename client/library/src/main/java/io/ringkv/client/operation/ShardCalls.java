@@ -4,6 +4,7 @@ import com.google.protobuf.MessageLite;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
@@ -41,7 +42,12 @@ public interface ShardCalls {
     /** A request for the leader of a shard. */
     static OperationRequest request(OperationType type, MessageLite body, Target target, Duration timeout) {
         return new OperationRequest(
-                type, body.toByteString(), target, Consistency.CONSISTENCY_LINEARIZABLE, false, timeout);
+                type,
+                body.toByteString(),
+                target,
+                Consistency.CONSISTENCY_LINEARIZABLE,
+                Opcode.of(type).traffic() == Opcode.Traffic.BULK,
+                timeout);
     }
 
     /** Opens the session on a shard if necessary, and reserves its next sequence number. */

@@ -3,6 +3,7 @@ package io.ringkv.server.batch;
 import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.replica.SubmitException;
@@ -121,7 +122,7 @@ public final class ShardBatcher {
             metrics.joined();
             return null;
         }
-        String noRoom = write.operation().type().isUrgent() ? null : waiting.checkRoom(write);
+        String noRoom = write.operation().type().traffic() == Opcode.Traffic.URGENT ? null : waiting.checkRoom(write);
         if (noRoom != null) {
             return new Refusal(ErrorCode.SHARD_QUEUE_FULL, noRoom);
         }

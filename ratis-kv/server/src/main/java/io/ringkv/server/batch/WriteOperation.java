@@ -1,8 +1,8 @@
 package io.ringkv.server.batch;
 
 import io.ringkv.common.id.ClientId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.EntryEncoder;
-import io.ringkv.server.log.LogOperationType;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param bodyLength its length
  */
 public record WriteOperation(
-        LogOperationType type,
+        Opcode type,
         long session,
         long sequence,
         long floor,

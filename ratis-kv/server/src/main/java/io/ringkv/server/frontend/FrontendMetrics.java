@@ -4,6 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.metrics.LatencyHistogram;
 import io.ringkv.metrics.Samples;
 import io.ringkv.rpc.OperationType;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The frontend's metrics. Thread-safe. */
@@ -20,18 +22,8 @@ public final class FrontendMetrics {
     private static final List<OperationType> TYPES = List.of(OperationType.values());
     private static final List<ErrorFamily> OUTCOMES = List.of(ErrorFamily.values());
 
-    private static final List<OperationType> READS = List.of(
-            OperationType.OPERATION_TYPE_GET,
-            OperationType.OPERATION_TYPE_MULTI_GET,
-            OperationType.OPERATION_TYPE_SCAN);
-    private static final List<OperationType> WRITES = List.of(
-            OperationType.OPERATION_TYPE_PUT,
-            OperationType.OPERATION_TYPE_DELETE,
-            OperationType.OPERATION_TYPE_COMPARE_AND_SET,
-            OperationType.OPERATION_TYPE_INCREMENT,
-            OperationType.OPERATION_TYPE_BATCH,
-            OperationType.OPERATION_TYPE_IDEMPOTENT,
-            OperationType.OPERATION_TYPE_TXN);
+    private static final List<OperationType> READS = onKeys(true);
+    private static final List<OperationType> WRITES = onKeys(false);
     private static final List<ErrorFamily> EXECUTED =
             List.of(ErrorFamily.OK, ErrorFamily.NOT_FOUND, ErrorFamily.CONDITION_FAILED);
     private static final List<ErrorFamily> FAILED = List.of(
@@ -128,6 +120,13 @@ public final class FrontendMetrics {
         Arrays.stream(counts(READS, EXECUTED)).forEach(traffic::addReads);
         Arrays.stream(counts(WRITES, EXECUTED)).forEach(traffic::addWrites);
         return traffic;
+    }
+
+    private static List<OperationType> onKeys(boolean reads) {
+        return Stream.of(Opcode.values())
+                .filter(opcode -> opcode.traffic() == Opcode.Traffic.KEYS && opcode.isRead() == reads)
+                .map(Opcode::type)
+                .toList();
     }
 
     private long[] counts(List<OperationType> types, List<ErrorFamily> outcomes) {

@@ -2,57 +2,15 @@ package io.ringkv.server.frontend;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
-import io.ringkv.server.log.LogOperationType;
 import org.jspecify.annotations.Nullable;
 
 /** Validates a request on its own, without any server state. Pure. */
 final class RequestChecks {
     private RequestChecks() {}
-
-    /** The operation asked for; null when clients may not ask for it. */
-    static @Nullable OperationType clientOperation(int number) {
-        OperationType type = OperationType.forNumber(number);
-        if (type == null) {
-            return null;
-        }
-        return switch (type) {
-            case OPERATION_TYPE_PUT,
-                    OPERATION_TYPE_DELETE,
-                    OPERATION_TYPE_COMPARE_AND_SET,
-                    OPERATION_TYPE_INCREMENT,
-                    OPERATION_TYPE_BATCH,
-                    OPERATION_TYPE_IDEMPOTENT,
-                    OPERATION_TYPE_GET,
-                    OPERATION_TYPE_MULTI_GET,
-                    OPERATION_TYPE_SCAN,
-                    OPERATION_TYPE_OPEN,
-                    OPERATION_TYPE_CLOSE,
-                    OPERATION_TYPE_RESOLVE,
-                    OPERATION_TYPE_TXN,
-                    OPERATION_TYPE_GRANT,
-                    OPERATION_TYPE_REVOKE,
-                    OPERATION_TYPE_SCAN_AT,
-                    OPERATION_TYPE_CHANGES,
-                    OPERATION_TYPE_VERSIONS,
-                    OPERATION_TYPE_LEASES,
-                    OPERATION_TYPE_PREPARE,
-                    OPERATION_TYPE_COMMIT,
-                    OPERATION_TYPE_ABORT,
-                    OPERATION_TYPE_DECIDE,
-                    OPERATION_TYPE_RENEW,
-                    OPERATION_TYPE_RETAIN,
-                    OPERATION_TYPE_HOLD,
-                    OPERATION_TYPE_CUT,
-                    OPERATION_TYPE_RELEASE,
-                    OPERATION_TYPE_LOAD,
-                    OPERATION_TYPE_END_RESTORE,
-                    OPERATION_TYPE_SCAN_LOADED -> type;
-            default -> null;
-        };
-    }
 
     /** Why this type of operation is refused. */
     static Refusal unsupported(int number) {
@@ -61,12 +19,6 @@ final class RequestChecks {
                 ? "The operation type is " + Integer.toUnsignedString(number) + ", which this server does not know"
                 : "The operation type is " + OperationBody.nameOf(type) + ", which servers send only to themselves";
         return Refusal.of(ErrorCode.OPERATION_UNSUPPORTED, sentence);
-    }
-
-    static boolean isRead(OperationType type) {
-        return (type.getNumber() >= OperationType.OPERATION_TYPE_GET_VALUE
-                        && type.getNumber() < OperationType.OPERATION_TYPE_OPEN_VALUE)
-                || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
     }
 
     /**
@@ -97,7 +49,7 @@ final class RequestChecks {
                     ErrorCode.OPERATION_UNSUPPORTED,
                     "The request has a request key, which this release does not support");
         }
-        return isRead(type) ? checkRead(request) : checkSession(request, type);
+        return Opcode.of(type).isRead() ? checkRead(request) : checkSession(request, type);
     }
 
     private static @Nullable Refusal checkRead(RequestHeader request) {
@@ -116,10 +68,10 @@ final class RequestChecks {
                     ErrorCode.INVALID_ARGUMENT,
                     "The client id is not valid; it must have " + RequestHeader.CLIENT_ID_BYTES + " bytes, not all 0");
         }
-        if (!logType(type).inSession()) {
+        if (!Opcode.of(type).inSession()) {
             return null;
         }
-        boolean isWrite = logType(type).isWrite();
+        boolean isWrite = Opcode.of(type).isWrite();
         if (request.session == 0 && (!isWrite || request.clientId == null)) {
             String needed = isWrite ? "a session, or a client id to open one" : "the session to which it applies";
             return Refusal.of(ErrorCode.INVALID_ARGUMENT, OperationBody.nameOf(type) + " needs " + needed);
@@ -135,14 +87,5 @@ final class RequestChecks {
                             + Long.toUnsignedString(request.sequence) + ", whose answer is awaited");
         }
         return null;
-    }
-
-    /** The log operation type of an operation that is not a read. */
-    static LogOperationType logType(OperationType type) {
-        LogOperationType known = LogOperationType.ofNumber(type.getNumber());
-        if (known == null) {
-            throw new IllegalArgumentException("operation type: " + type + " (expected: a log operation)");
-        }
-        return known;
     }
 }

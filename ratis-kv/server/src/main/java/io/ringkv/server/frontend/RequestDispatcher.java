@@ -7,6 +7,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.batch.WriteOperation;
@@ -19,7 +20,6 @@ import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.ReadExecutor;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.replica.ReplicaHost;
@@ -73,7 +73,7 @@ final class RequestDispatcher {
     /** Takes over a request: the sink gets its answer, perhaps before this call returns, and is flushed if later. */
     void handle(RequestHeader request, ReplySink sink) {
         long now = context.clock().nanos();
-        OperationType type = RequestChecks.clientOperation(request.type);
+        OperationType type = Opcode.fromClient(request.type);
         Exchange exchange = new Exchange(
                 request, type == null ? OperationType.OPERATION_TYPE_UNSPECIFIED : type, sink, context.metrics(), now);
         Refusal refusal;
@@ -95,7 +95,7 @@ final class RequestDispatcher {
     /** Rejects a request without examining it. */
     void refuse(RequestHeader request, ReplySink sink, Refusal refusal) {
         long now = context.clock().nanos();
-        OperationType type = RequestChecks.clientOperation(request.type);
+        OperationType type = Opcode.fromClient(request.type);
         OperationType named = type == null ? OperationType.OPERATION_TYPE_UNSPECIFIED : type;
         new Exchange(request, named, sink, context.metrics(), now).answer(EncodedReply.of(refusal), now);
     }
@@ -138,7 +138,7 @@ final class RequestDispatcher {
                             request);
         }
         countLoad(replica, body);
-        if (RequestChecks.isRead(type)) {
+        if (Opcode.of(type).isRead()) {
             exchange.readAllowed(body, rights);
             reads.start(exchange, replica, body);
             return null;
@@ -171,12 +171,12 @@ final class RequestDispatcher {
         if (early != null) {
             return early;
         }
-        LogOperationType logType = RequestChecks.logType(type);
+        Opcode logType = Opcode.of(type);
         Refusal closed = RestoreCheck.check(type, meta);
         if (closed != null) {
             return closed;
         }
-        Refusal refusal = logType == LogOperationType.RESOLVE
+        Refusal refusal = logType == Opcode.RESOLVE
                 ? RangeCheck.checkEpoch(request, meta, context.records())
                 : checkWrite(logType, body, meta);
         if (refusal != null) {
@@ -190,7 +190,7 @@ final class RequestDispatcher {
                 return full;
             }
         }
-        if (logType == LogOperationType.RESOLVE) {
+        if (logType == Opcode.RESOLVE) {
             Refusal full = SessionTableLimit.checkResolve(
                     replica.stats(), context.settings().retryAfterMillis());
             if (full != null) {
@@ -212,12 +212,11 @@ final class RequestDispatcher {
         return null;
     }
 
-    private @Nullable Refusal checkWrite(LogOperationType type, OperationBody body, ShardMeta meta) {
+    private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta) {
         if (meta.level() < type.firstLevel()) {
             // A replica of an earlier release would stop at this type.
-            String feature = type == LogOperationType.IDEMPOTENT
-                    ? "An idempotency key"
-                    : "A transaction, watch, TTL, lease or backup";
+            String feature =
+                    type == Opcode.IDEMPOTENT ? "An idempotency key" : "A transaction, watch, TTL, lease or backup";
             return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
                     .sentence(feature + " needs feature level " + type.firstLevel() + ", and shard " + meta.shard()
                             + " is at level " + meta.level())
@@ -234,7 +233,7 @@ final class RequestDispatcher {
             return Refusal.of(
                     ErrorCode.UNAVAILABLE, "The transaction names a shard that is not in this server's shard map");
         }
-        if (type == LogOperationType.PREPARE
+        if (type == Opcode.PREPARE
                 && lockedWriters.arePending(body, context.clock().nanos())) {
             return Refusal.of(ErrorCode.TXN_CONFLICT, "A write is waiting for a key of the transaction");
         }

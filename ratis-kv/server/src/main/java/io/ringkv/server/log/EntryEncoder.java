@@ -1,5 +1,6 @@
 package io.ringkv.server.log;
 
+import io.ringkv.common.wire.Opcode;
 import java.util.Arrays;
 import java.util.Objects;
 
@@ -23,7 +24,7 @@ public final class EntryEncoder {
     private static final int CLIENT_LOW = 4;
     private static final int IDLE = 5;
 
-    private LogOperationType[] types = new LogOperationType[INITIAL_CAPACITY];
+    private Opcode[] types = new Opcode[INITIAL_CAPACITY];
     private int[] flags = new int[INITIAL_CAPACITY];
     private long[] fields = new long[INITIAL_CAPACITY * FIELDS];
     private byte[][] bodies = new byte[INITIAL_CAPACITY][];
@@ -69,8 +70,7 @@ public final class EntryEncoder {
      * @param floor smallest sequence the client still wants answered
      * @throws IllegalArgumentException if the type does not belong to a session, or the entry is full
      */
-    public void add(
-            LogOperationType type, long session, long sequence, long floor, byte[] body, int offset, int length) {
+    public void add(Opcode type, long session, long sequence, long floor, byte[] body, int offset, int length) {
         if (!type.inSession()) {
             throw new IllegalArgumentException("operation type: " + type + " (expected: a session operation)");
         }
@@ -90,7 +90,7 @@ public final class EntryEncoder {
      * @throws IllegalArgumentException if the type is not a write, or the entry is full
      */
     public void addOpening(
-            LogOperationType type,
+            Opcode type,
             long clientHigh,
             long clientLow,
             long idleMillis,
@@ -118,7 +118,7 @@ public final class EntryEncoder {
      *
      * @throws IllegalArgumentException if the type belongs to a session, or the entry is full
      */
-    public void add(LogOperationType type, byte[] body, int offset, int length) {
+    public void add(Opcode type, byte[] body, int offset, int length) {
         if (type.inSession()) {
             throw new IllegalArgumentException(
                     "operation type: " + type + " (expected: an operation without a session)");
@@ -127,11 +127,11 @@ public final class EntryEncoder {
     }
 
     /** Adds an operation outside sessions. */
-    public void add(LogOperationType type, byte[] body) {
+    public void add(Opcode type, byte[] body) {
         add(type, body, 0, body.length);
     }
 
-    private int append(LogOperationType type, int flag, int bytes, byte[] body, int offset, int length) {
+    private int append(Opcode type, int flag, int bytes, byte[] body, int offset, int length) {
         Objects.checkFromIndexSize(offset, length, body.length);
         if (count == LogFormat.MAX_OPERATIONS) {
             throw new IllegalArgumentException("operations: more than " + LogFormat.MAX_OPERATIONS + " in an entry");

@@ -1,5 +1,6 @@
 package io.ringkv.server.log;
 
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.EntryFormatException.Reason;
 
 /**
@@ -15,7 +16,7 @@ public final class OperationCursor {
     private final int count;
 
     private int index = -1;
-    private LogOperationType type = LogOperationType.PUT;
+    private Opcode type = Opcode.PUT;
     private boolean opening;
     private long session;
     private long sequence;
@@ -53,7 +54,7 @@ public final class OperationCursor {
     void readNext() throws EntryFormatException {
         index++;
         int number = in.readShort();
-        LogOperationType known = LogOperationType.ofNumber(number);
+        Opcode known = Opcode.inLog(number);
         if (known == null) {
             throw new EntryFormatException(Reason.UNKNOWN_OPERATION, "operation " + index + " is of type " + number);
         }
@@ -92,7 +93,7 @@ public final class OperationCursor {
     }
 
     /** Returns a cursor at an operation that is a part of this one's body. It has only a type and a body. */
-    public OperationCursor inner(LogOperationType innerType, int offset, int length) {
+    public OperationCursor inner(Opcode innerType, int offset, int length) {
         OperationCursor inner = new OperationCursor(bytes, bytes.length, 0);
         inner.type = innerType;
         inner.bodyOffset = offset;
@@ -109,7 +110,7 @@ public final class OperationCursor {
         return index;
     }
 
-    public LogOperationType type() {
+    public Opcode type() {
         return type;
     }
 

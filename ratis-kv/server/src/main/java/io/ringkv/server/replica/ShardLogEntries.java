@@ -3,11 +3,11 @@ package io.ringkv.server.replica;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.RecoverReplica;
 import io.ringkv.rpc.TokenRange;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.CreateShardOp;
 import io.ringkv.server.proto.ExpireOp;
 import io.ringkv.server.proto.FenceOp;
@@ -44,7 +44,7 @@ public final class ShardLogEntries {
                 .setLineage(IdMessages.toBytes(entry.group()))
                 .build();
         return finish(
-                LogOperationType.CREATE_SHARD,
+                Opcode.CREATE_SHARD,
                 operation.toByteArray(),
                 new EntryHeader(
                         entry.level(),
@@ -59,7 +59,7 @@ public final class ShardLogEntries {
     /** Raises the replica epoch, so that only instructions of this epoch and operation are accepted from then on. */
     public byte[] fence(ShardMeta meta, long shardTimeMillis, long replicaEpoch, long operation) {
         return finish(
-                LogOperationType.FENCE,
+                Opcode.FENCE,
                 FenceOp.newBuilder()
                         .setReplicaEpoch(replicaEpoch)
                         .setOperation(operation)
@@ -79,7 +79,7 @@ public final class ShardLogEntries {
             mark.setSplit(published.getSplit());
         }
         return finish(
-                LogOperationType.RESTORE_MARK,
+                Opcode.RESTORE_MARK,
                 mark.setIncarnation(incarnation)
                         .setReplicaEpoch(replicaEpoch)
                         .setRevision(meta.revision() + ShardMeta.SKIPPED_REVISIONS)
@@ -91,7 +91,7 @@ public final class ShardLogEntries {
     /** Raises the shard's feature level. The header has the new level, so that it shows what a replica must support. */
     public byte[] setLevel(ShardMeta meta, long shardTimeMillis, int level) {
         return finish(
-                LogOperationType.SET_LEVEL,
+                Opcode.SET_LEVEL,
                 SetLevelOp.newBuilder().setLevel(level).build().toByteArray(),
                 header(level, meta, shardTimeMillis));
     }
@@ -99,7 +99,7 @@ public final class ShardLogEntries {
     /** Expires sessions that have exceeded their idle limit at this shard time. */
     byte[] expire(ShardMeta meta, long shardTimeMillis, List<Long> sessions) {
         return finish(
-                LogOperationType.EXPIRE,
+                Opcode.EXPIRE,
                 ExpireOp.newBuilder().addAllSessions(sessions).build().toByteArray(),
                 header(meta, shardTimeMillis));
     }
@@ -110,7 +110,7 @@ public final class ShardLogEntries {
     }
 
     /** An entry with one operation that has no session. */
-    public byte[] operation(ShardMeta meta, long shardTimeMillis, LogOperationType type, MessageLite body) {
+    public byte[] operation(ShardMeta meta, long shardTimeMillis, Opcode type, MessageLite body) {
         return finish(type, body.toByteArray(), header(meta, shardTimeMillis));
     }
 
@@ -129,7 +129,7 @@ public final class ShardLogEntries {
                 self.value());
     }
 
-    private static byte[] finish(LogOperationType type, byte[] body, EntryHeader header) {
+    private static byte[] finish(Opcode type, byte[] body, EntryHeader header) {
         EntryEncoder encoder = new EntryEncoder();
         encoder.add(type, body);
         return encoder.finish(header);

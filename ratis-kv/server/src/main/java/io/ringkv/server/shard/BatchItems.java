@@ -1,6 +1,6 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
 
@@ -10,7 +10,7 @@ final class BatchItems {
     private final FieldCursor batch = new FieldCursor();
     private final FieldCursor item = new FieldCursor();
     private int index = -1;
-    private LogOperationType type = LogOperationType.PUT;
+    private Opcode type = Opcode.PUT;
     private int offset;
     private int length;
 
@@ -44,9 +44,9 @@ final class BatchItems {
         for (int field = item.next(); field != 0; field = item.next()) {
             // Fields 1 to 4 of BatchItem are the operations with these very type numbers. As in every oneof, the last
             // counts.
-            if (field <= LogOperationType.INCREMENT.number()) {
+            if (field <= Opcode.INCREMENT.number()) {
                 item.expectDelimited();
-                LogOperationType known = LogOperationType.ofNumber(field);
+                Opcode known = Opcode.inLog(field);
                 type = known == null ? type : known;
                 offset = item.offset();
                 length = item.length();
@@ -63,7 +63,7 @@ final class BatchItems {
         return index;
     }
 
-    LogOperationType type() {
+    Opcode type() {
         return type;
     }
 

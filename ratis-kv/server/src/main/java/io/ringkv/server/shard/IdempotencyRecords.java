@@ -2,10 +2,10 @@ package io.ringkv.server.shard;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
 import java.util.ArrayList;
@@ -92,8 +92,8 @@ final class IdempotencyRecords {
         OperationCursor write = null;
         for (int field = fields.next(); field != 0; field = fields.next()) {
             // The fields that hold a write have the number of its type.
-            LogOperationType type = field <= LogOperationType.BATCH.number() || field == IdempotentOp.TXN_FIELD_NUMBER
-                    ? LogOperationType.ofNumber(field)
+            Opcode type = field <= Opcode.BATCH.number() || field == IdempotentOp.TXN_FIELD_NUMBER
+                    ? Opcode.inLog(field)
                     : null;
             if (type != null) {
                 fields.expectDelimited();

@@ -1,6 +1,6 @@
 package io.ringkv.server.shard;
 
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.MalformedBytesException;
 
 /**
@@ -19,7 +19,7 @@ final class KeyCommand {
 
     private final FieldCursor fields = new FieldCursor();
 
-    private LogOperationType type = LogOperationType.PUT;
+    private Opcode type = Opcode.PUT;
     private byte[] array = new byte[0];
     private int keyOffset;
     private int keyLength;
@@ -38,7 +38,7 @@ final class KeyCommand {
      *
      * @throws MalformedBytesException if it is none of this type, lacks its key, or does not say what to do
      */
-    void read(LogOperationType newType, byte[] bytes, int offset, int length) {
+    void read(Opcode newType, byte[] bytes, int offset, int length) {
         type = newType;
         array = bytes;
         keyLength = 0;
@@ -142,7 +142,7 @@ final class KeyCommand {
         valueLength = fields.length();
     }
 
-    LogOperationType type() {
+    Opcode type() {
         return type;
     }
 

@@ -2,10 +2,10 @@ package io.ringkv.server.shard;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.LoadOp;
-import io.ringkv.server.log.LogOperationType;
 
 /**
  * Applies LOAD and END_RESTORE; see restore.proto.
@@ -21,7 +21,7 @@ final class RestoreOperations {
     }
 
     /** What a closed shard applies: the restore, and what its servers propose to manage it. */
-    static boolean isAllowedWhileClosed(LogOperationType type) {
+    static boolean isAllowedWhileClosed(Opcode type) {
         return switch (type) {
             case LOAD, END_RESTORE, EXPIRE, CREATE_SHARD, FENCE, SET_LEVEL, RESTORE_MARK, EXPIRE_KEYS -> true;
             default -> false;

@@ -3,6 +3,7 @@ package io.ringkv.server.shard;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.EndSplit;
@@ -17,7 +18,6 @@ import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.log.Protobuf;
@@ -141,24 +141,6 @@ public final class ShardApplier {
             return refusal(ErrorCode.RESTORING);
         }
         return switch (operation.type()) {
-            case PUT, DELETE, COMPARE_AND_SET, INCREMENT, BATCH, IDEMPOTENT, TXN, GRANT, REVOKE ->
-                write(operation, meta);
-            case PREPARE,
-                    COMMIT,
-                    ABORT,
-                    DECIDE,
-                    FORGET,
-                    RENEW,
-                    EXPIRE_KEYS,
-                    RETAIN,
-                    TRIM,
-                    HOLD,
-                    CUT,
-                    RELEASE,
-                    SPLIT_BEGIN,
-                    SPLIT_END,
-                    PURGE -> execute(operation, 0, meta);
-            case LOAD, END_RESTORE -> execute(operation, 0, meta);
             case OPEN -> open(operation, meta);
             case CLOSE -> close(operation);
             case RESOLVE -> resolve(operation, meta);
@@ -167,6 +149,7 @@ public final class ShardApplier {
             case FENCE -> control.fence(operation);
             case SET_LEVEL -> control.setLevel(operation);
             case RESTORE_MARK -> restoreMark(operation);
+            default -> operation.type().isWrite() ? write(operation, meta) : execute(operation, 0, meta);
         };
     }
 
@@ -212,14 +195,14 @@ public final class ShardApplier {
 
     /** Executes a write that is new to its session, or an operation without a session that is safe to repeat. */
     private OperationOutcome execute(OperationCursor operation, long session, ShardMeta meta) {
-        LogOperationType type = operation.type();
+        Opcode type = operation.type();
         if (meta.level() < type.firstLevel()) {
             return refusal(ErrorCode.OPERATION_UNSUPPORTED);
         }
         if (type.firstLevel() == FeatureLevel.LOWEST) {
             return executor.execute(operation, session, meta.range());
         }
-        if (type == LogOperationType.IDEMPOTENT) {
+        if (type == Opcode.IDEMPOTENT) {
             return idempotency.execute(operation, session, meta);
         }
         try {
@@ -228,12 +211,11 @@ public final class ShardApplier {
                     transactions.decide(Protobuf.body(TxnOp.parser(), operation), session, operation.sequence());
                 case PREPARE -> transactions.prepare(Protobuf.body(PrepareOp.parser(), operation));
                 case COMMIT, ABORT ->
-                    transactions.finish(Protobuf.body(FinishOp.parser(), operation), type == LogOperationType.COMMIT);
+                    transactions.finish(Protobuf.body(FinishOp.parser(), operation), type == Opcode.COMMIT);
                 case DECIDE -> transactions.resolve(Protobuf.body(DecideOp.parser(), operation));
                 case FORGET -> transactions.forget(Protobuf.body(ForgetOp.parser(), operation));
                 case GRANT -> expiry.grant(Protobuf.body(GrantOp.parser(), operation));
-                case RENEW, REVOKE ->
-                    expiry.change(Protobuf.body(LeaseOp.parser(), operation), type == LogOperationType.RENEW);
+                case RENEW, REVOKE -> expiry.change(Protobuf.body(LeaseOp.parser(), operation), type == Opcode.RENEW);
                 case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation));
                 case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));
                 case TRIM -> changes.history().trim(Protobuf.body(TrimOp.parser(), operation));

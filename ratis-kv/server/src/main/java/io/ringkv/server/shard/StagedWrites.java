@@ -3,9 +3,9 @@ package io.ringkv.server.shard;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.TxnWrite;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import java.util.Arrays;
 import java.util.List;
@@ -58,12 +58,7 @@ public final class StagedWrites {
         };
         byte[] body = operation.toByteArray();
         // The fields of an item have the numbers of the operation types.
-        command.read(
-                Objects.requireNonNull(
-                        LogOperationType.ofNumber(item.getOperationCase().getNumber())),
-                body,
-                0,
-                body.length);
+        command.read(Objects.requireNonNull(Opcode.inLog(item.getOperationCase().getNumber())), body, 0, body.length);
     }
 
     private byte[] withExpiry(byte @Nullable [] before, byte[] record, TxnWrite write) {

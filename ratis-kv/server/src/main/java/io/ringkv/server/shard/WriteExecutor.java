@@ -3,7 +3,7 @@ package io.ringkv.server.shard;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.log.OperationCursor;
 import java.util.Arrays;
@@ -43,7 +43,7 @@ final class WriteExecutor {
     }
 
     OperationOutcome execute(OperationCursor operation, long session, TokenRange range) {
-        return operation.type() == LogOperationType.BATCH
+        return operation.type() == Opcode.BATCH
                 ? executeBatch(operation, session, range)
                 : executeSingle(operation, session, range);
     }
@@ -126,7 +126,7 @@ final class WriteExecutor {
     }
 
     /** Reads the command and says OK, or why it is not to be executed here. */
-    private ErrorCode admit(LogOperationType type, byte[] bytes, int offset, int length, TokenRange range) {
+    private ErrorCode admit(Opcode type, byte[] bytes, int offset, int length, TokenRange range) {
         try {
             readCommand(type, bytes, offset, length);
         } catch (MalformedBytesException e) {
@@ -141,7 +141,7 @@ final class WriteExecutor {
         return ErrorCode.OK;
     }
 
-    private void readCommand(LogOperationType type, byte[] bytes, int offset, int length) {
+    private void readCommand(Opcode type, byte[] bytes, int offset, int length) {
         command.read(type, bytes, offset, length);
         key = InternalKey.data(command.array(), command.keyOffset(), command.keyLength());
     }

@@ -6,12 +6,12 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.LeasesResult;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.frontend.ShardMapSource;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.query.ExpiryQueries;
@@ -117,7 +117,7 @@ final class ExpiryUpkeep {
                 .addAllKeys(keys)
                 .addAllEndedLeases(endedLeases)
                 .build();
-        return shard.propose(LogOperationType.EXPIRE_KEYS, operation)
+        return shard.propose(Opcode.EXPIRE_KEYS, operation)
                 .thenApply(deleted -> deleted > 0 && keys.size() == ExpiryQueries.KEYS_MAX);
     }
 }

@@ -1,8 +1,8 @@
 package io.ringkv.server.upkeep;
 
 import com.google.protobuf.MessageLite;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
@@ -23,7 +23,7 @@ record LedShard(
         long now,
         ShardLogEntries entries) {
     /** Proposes an operation, and returns the number in its outcome. */
-    CompletableFuture<Long> propose(LogOperationType type, MessageLite body) {
+    CompletableFuture<Long> propose(Opcode type, MessageLite body) {
         return replica.submit(entries.operation(meta, replica.shardTimeMillis(), type, body))
                 .thenApply(outcome -> outcome.operations().get(0).number())
                 .toCompletableFuture();

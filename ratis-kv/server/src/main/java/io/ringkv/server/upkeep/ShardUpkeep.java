@@ -4,12 +4,12 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.GroupId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.ShardMapSource;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
@@ -135,9 +135,7 @@ public final class ShardUpkeep implements AutoCloseable {
                                 HistoryQueries.changeRecord(view, control.getHistoryTrimmed() + 1),
                                 shard.now()));
         return isDue
-                ? shard.propose(
-                                LogOperationType.TRIM,
-                                TrimOp.newBuilder().setAll(all).build())
+                ? shard.propose(Opcode.TRIM, TrimOp.newBuilder().setAll(all).build())
                         .thenApply(more -> more > 0)
                 : null;
     }
@@ -147,14 +145,14 @@ public final class ShardUpkeep implements AutoCloseable {
         return control.getHold() == 0 || shard.now() - control.getHoldSinceMillis() < HOLD_MILLIS
                 ? null
                 : shard.propose(
-                                LogOperationType.RELEASE,
+                                Opcode.RELEASE,
                                 HoldOp.newBuilder().setName(control.getHold()).build())
                         .thenApply(released -> false);
     }
 
     private static @Nullable CompletableFuture<Boolean> purge(LedShard shard) {
         return shard.summary().control().getSplit().getPurging()
-                ? shard.propose(LogOperationType.PURGE, shard.reader().queryUnchanging(SplitQueries::nextPurge))
+                ? shard.propose(Opcode.PURGE, shard.reader().queryUnchanging(SplitQueries::nextPurge))
                         .thenApply(more -> more > 0)
                 : null;
     }

@@ -5,12 +5,12 @@ import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnPart;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.CommitRecord;
 import io.ringkv.server.proto.ForgetOp;
 import io.ringkv.server.shard.txn.TransactionTable;
@@ -68,7 +68,7 @@ final class TransactionUpkeep {
                             .forEach(commit -> forget.addIds(commit.getId()));
                     return forget.getIdsCount() == 0
                             ? CompletableFuture.completedFuture(0L)
-                            : shard.propose(LogOperationType.FORGET, forget.build());
+                            : shard.propose(Opcode.FORGET, forget.build());
                 })
                 .thenApply(forgotten -> false);
     }

@@ -3,8 +3,8 @@ package io.ringkv.server.batch;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.PutOp;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.shard.OperationOutcome;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +29,7 @@ final class RecordedWrite extends PendingWrite {
                 .setValue(ByteString.copyFrom(new byte[valueBytes]))
                 .build()
                 .toByteArray();
-        return new WriteOperation(LogOperationType.PUT, session, sequence, 0, null, 0, body, 0, body.length);
+        return new WriteOperation(Opcode.PUT, session, sequence, 0, null, 0, body, 0, body.length);
     }
 
     @Override

@@ -1,9 +1,9 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
@@ -94,7 +94,7 @@ final class EngineMeasurements {
     private void create(ShardEngine engine) throws Exception {
         EntryEncoder encoder = new EntryEncoder();
         encoder.add(
-                LogOperationType.CREATE_SHARD,
+                Opcode.CREATE_SHARD,
                 ShardFixture.createBody(TokenRange.fullCircle()).toByteArray());
         engine.apply(new Position(1, index++), encoder.finish(header()));
     }
@@ -109,8 +109,7 @@ final class EngineMeasurements {
             byte[] body = ShardFixture.put(key(first < 0 ? random.nextInt(keys) : (first + i) % keys), value)
                     .toByteArray();
             sequence++;
-            encoder.addOpening(
-                    LogOperationType.PUT, 1, 1, 0, sequence, Math.max(1, sequence - 256), body, 0, body.length);
+            encoder.addOpening(Opcode.PUT, 1, 1, 0, sequence, Math.max(1, sequence - 256), body, 0, body.length);
         }
         return encoder.finish(header());
     }

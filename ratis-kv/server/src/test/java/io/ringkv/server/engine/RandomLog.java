@@ -2,9 +2,9 @@ package io.ringkv.server.engine;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardFixture;
 import java.util.Random;
@@ -41,7 +41,7 @@ final class RandomLog {
         Random random = new Random(seed * 1_000_003 + index);
         if (index == 0) {
             encoder.add(
-                    LogOperationType.CREATE_SHARD,
+                    Opcode.CREATE_SHARD,
                     ShardFixture.createBody(TokenRange.fullCircle()).toByteArray());
         } else {
             int operations = 1 + random.nextInt(6);
@@ -56,24 +56,24 @@ final class RandomLog {
         String key = "key" + random.nextInt(KEYS);
         String value = "v".repeat(random.nextInt(maxValueBytes));
         MessageLite body;
-        LogOperationType type;
+        Opcode type;
         switch (random.nextInt(8)) {
             case 0 -> {
                 body = ShardFixture.delete(key);
-                type = LogOperationType.DELETE;
+                type = Opcode.DELETE;
             }
             case 1 -> {
                 body = ShardFixture.increment("counter" + random.nextInt(3), random.nextInt(100));
-                type = LogOperationType.INCREMENT;
+                type = Opcode.INCREMENT;
             }
             case 2 -> {
                 body = ShardFixture.batch(
                         ShardFixture.put(key, value), ShardFixture.delete("key" + random.nextInt(KEYS)));
-                type = LogOperationType.BATCH;
+                type = Opcode.BATCH;
             }
             default -> {
                 body = ShardFixture.put(key, value);
-                type = LogOperationType.PUT;
+                type = Opcode.PUT;
             }
         }
         byte[] bytes = body.toByteArray();

@@ -3,6 +3,7 @@ package io.ringkv.server.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.ringkv.common.wire.Opcode;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,9 +18,9 @@ class EntryEncoderTest {
     void whatIsAddedIsReadBackInOrder() throws Exception {
         EntryEncoder encoder = new EntryEncoder();
         byte[] frame = "xxbodyyy".getBytes(StandardCharsets.US_ASCII);
-        encoder.addOpening(LogOperationType.PUT, 0x1122334455667788L, -1, 600_000, 1, 1, frame, 2, 4);
-        encoder.add(LogOperationType.RESOLVE, 5, 9, 8, frame, 0, 0);
-        encoder.add(LogOperationType.EXPIRE, new byte[] {1});
+        encoder.addOpening(Opcode.PUT, 0x1122334455667788L, -1, 600_000, 1, 1, frame, 2, 4);
+        encoder.add(Opcode.RESOLVE, 5, 9, 8, frame, 0, 0);
+        encoder.add(Opcode.EXPIRE, new byte[] {1});
 
         LogEntry entry = LogEntry.parse(encoder.finish(HEADER));
 
@@ -37,8 +38,8 @@ class EntryEncoderTest {
         EntryEncoder encoder = new EntryEncoder();
         assertThat(encoder.sizeBytes()).isEqualTo(encoder.finish(HEADER).length);
 
-        encoder.add(LogOperationType.PUT, 1, 1L << 40, 300, new byte[1000], 0, 1000);
-        encoder.addOpening(LogOperationType.DELETE, 1, 2, 0, 1, 1, new byte[10], 0, 10);
+        encoder.add(Opcode.PUT, 1, 1L << 40, 300, new byte[1000], 0, 1000);
+        encoder.addOpening(Opcode.DELETE, 1, 2, 0, 1, 1, new byte[10], 0, 10);
         int announced = encoder.sizeBytes();
 
         assertThat(encoder.finish(HEADER)).hasSize(announced);
@@ -47,7 +48,7 @@ class EntryEncoderTest {
     @Test
     void isEmptyAgainAfterFinish() throws Exception {
         EntryEncoder encoder = new EntryEncoder();
-        encoder.add(LogOperationType.PUT, 1, 1, 1, new byte[3], 0, 3);
+        encoder.add(Opcode.PUT, 1, 1, 1, new byte[3], 0, 3);
         encoder.finish(HEADER);
 
         assertThat(encoder.count()).isZero();
@@ -57,11 +58,10 @@ class EntryEncoderTest {
     @Test
     void refusesTypesInTheWrongPlace() {
         EntryEncoder encoder = new EntryEncoder();
-        assertThatIllegalArgumentException().isThrownBy(() -> encoder.add(LogOperationType.PUT, new byte[0]));
+        assertThatIllegalArgumentException().isThrownBy(() -> encoder.add(Opcode.PUT, new byte[0]));
+        assertThatIllegalArgumentException().isThrownBy(() -> encoder.add(Opcode.FENCE, 1, 1, 1, new byte[0], 0, 0));
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> encoder.add(LogOperationType.FENCE, 1, 1, 1, new byte[0], 0, 0));
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> encoder.addOpening(LogOperationType.RESOLVE, 1, 1, 0, 1, 1, new byte[0], 0, 0));
+                .isThrownBy(() -> encoder.addOpening(Opcode.RESOLVE, 1, 1, 0, 1, 1, new byte[0], 0, 0));
         assertThat(encoder.count()).isZero();
     }
 
@@ -69,9 +69,9 @@ class EntryEncoderTest {
     void refusesMoreOperationsThanAnEntryMayHold() {
         EntryEncoder encoder = new EntryEncoder();
         for (int i = 0; i < LogFormat.MAX_OPERATIONS; i++) {
-            encoder.add(LogOperationType.OPEN, new byte[0]);
+            encoder.add(Opcode.OPEN, new byte[0]);
         }
-        assertThatIllegalArgumentException().isThrownBy(() -> encoder.add(LogOperationType.OPEN, new byte[0]));
+        assertThatIllegalArgumentException().isThrownBy(() -> encoder.add(Opcode.OPEN, new byte[0]));
     }
 
     @Test
@@ -92,8 +92,8 @@ class EntryEncoderTest {
     }
 
     private static String addRandom(EntryEncoder encoder, Random random) {
-        LogOperationType[] types = LogOperationType.values();
-        LogOperationType type = types[random.nextInt(types.length)];
+        Opcode[] types = Opcode.LOGGED.toArray(Opcode[]::new);
+        Opcode type = types[random.nextInt(types.length)];
         byte[] array = new byte[random.nextInt(50)];
         for (int i = 0; i < array.length; i++) {
             array[i] = (byte) ('a' + random.nextInt(26));

@@ -2,9 +2,9 @@ package io.ringkv.server.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.wire.Opcode;
 import java.util.EnumSet;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -27,7 +27,7 @@ class GoldenEntriesTest {
     @ParameterizedTest
     @MethodSource(GoldenEntries.LEVELS)
     void goldenEntriesShowEveryTypeOfTheirLevel(int level) throws Exception {
-        Set<LogOperationType> seen = EnumSet.noneOf(LogOperationType.class);
+        Set<Opcode> seen = EnumSet.noneOf(Opcode.class);
         for (GoldenEntries.Golden golden : GoldenEntries.ofLevel(level)) {
             OperationCursor cursor = LogEntry.parse(golden.bytes()).operations();
             while (cursor.next()) {
@@ -35,7 +35,7 @@ class GoldenEntriesTest {
             }
         }
         assertThat(seen)
-                .containsExactlyElementsOf(Stream.of(LogOperationType.values())
+                .containsExactlyElementsOf(Opcode.LOGGED.stream()
                         .filter(type -> type.firstLevel() <= level)
                         .toList());
     }

@@ -3,6 +3,7 @@ package io.ringkv.server.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.server.log.EntryFormatException.Reason;
 import java.util.Arrays;
@@ -70,7 +71,7 @@ class LogEntryTest {
                 e[TYPE_AT] = (byte) (type >> 8);
                 e[TYPE_AT + 1] = (byte) type;
             });
-            LogOperationType known = LogOperationType.ofNumber(number);
+            Opcode known = Opcode.inLog(number);
             if (known == null) {
                 assertThatThrownBy(() -> LogEntry.parse(entry))
                         .isInstanceOf(EntryFormatException.class)
@@ -83,7 +84,7 @@ class LogEntryTest {
 
     @Test
     void typesHaveTheNumbersOfTheProtocol() {
-        for (LogOperationType type : LogOperationType.values()) {
+        for (Opcode type : Opcode.values()) {
             assertThat(OperationType.forNumber(type.number()).name()).isEqualTo("OPERATION_TYPE_" + type);
         }
     }
@@ -123,8 +124,8 @@ class LogEntryTest {
 
     private static byte[] entry() {
         EntryEncoder encoder = new EntryEncoder();
-        encoder.add(LogOperationType.PUT, 5, 9, 8, new byte[] {1, 2, 3}, 0, 3);
-        encoder.add(LogOperationType.DELETE, 5, 10, 8, new byte[] {4}, 0, 1);
+        encoder.add(Opcode.PUT, 5, 9, 8, new byte[] {1, 2, 3}, 0, 3);
+        encoder.add(Opcode.DELETE, 5, 10, 8, new byte[] {4}, 0, 1);
         return encoder.finish(HEADER);
     }
 }

@@ -8,6 +8,7 @@ import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.raft.RaftDivision;
 import io.ringkv.raft.RaftTls;
 import io.ringkv.raft.RatisSettings;
@@ -29,7 +30,6 @@ import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.replica.instruction.DiskSteps;
 import io.ringkv.server.shard.EntryOutcome;
@@ -281,7 +281,7 @@ public final class Hosts implements AutoCloseable {
                 .setValue(ByteString.copyFromUtf8(value))
                 .build()
                 .toByteArray();
-        return entry(shard, LogOperationType.PUT, body, shardTimeMillis);
+        return entry(shard, Opcode.PUT, body, shardTimeMillis);
     }
 
     /** Adds one to a counter; however often it is submitted, it counts once. */
@@ -291,10 +291,10 @@ public final class Hosts implements AutoCloseable {
                 .setDelta(1)
                 .build()
                 .toByteArray();
-        return entry(shard, LogOperationType.INCREMENT, body, 0);
+        return entry(shard, Opcode.INCREMENT, body, 0);
     }
 
-    private byte[] entry(int shard, LogOperationType type, byte[] body, long shardTimeMillis) {
+    private byte[] entry(int shard, Opcode type, byte[] body, long shardTimeMillis) {
         EntryEncoder encoder = new EntryEncoder();
         encoder.addOpening(type, 1, sequence.incrementAndGet(), 0, 1, 1, body, 0, body.length);
         return encoder.finish(new EntryHeader(1, shard, 1, 1, shardTimeMillis, 0, 0));

@@ -22,7 +22,7 @@ import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.engine.StoredRecord;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.proto.CreateShardOp;
 import io.ringkv.server.shard.Digest;
@@ -196,16 +196,16 @@ final class MemoryEngines implements ShardEngines {
                 while (operation.next()) {
                     int begin = operation.bodyOffset();
                     byte[] body = Arrays.copyOfRange(operation.array(), begin, begin + operation.bodyLength());
-                    if (operation.type() == LogOperationType.PUT) {
+                    if (operation.type() == Opcode.PUT) {
                         PutOp put = PutOp.parseFrom(body);
                         data.put(put.getKey().toStringUtf8(), put.getValue().toStringUtf8());
-                    } else if (operation.type() == LogOperationType.CREATE_SHARD && meta == null) {
+                    } else if (operation.type() == Opcode.CREATE_SHARD && meta == null) {
                         CreateShardOp create = CreateShardOp.parseFrom(body);
                         meta = meta(
                                 create.getShard(),
                                 IdMessages.groupId(create.getLineage()).value(),
                                 0);
-                    } else if (operation.type() == LogOperationType.EXPIRE) {
+                    } else if (operation.type() == Opcode.EXPIRE) {
                         owner.idle = List.of();
                     }
                     outcomes.add(new OperationOutcome(ErrorCode.OK, position.index(), 0, 0, null, 0, false));

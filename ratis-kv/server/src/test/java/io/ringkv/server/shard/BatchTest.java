@@ -12,9 +12,9 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
-import io.ringkv.server.log.LogOperationType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -128,7 +128,7 @@ class BatchTest {
 
     @Test
     void malformedBatchIsRefused() {
-        assertThat(shard.in(session, 1, 1, LogOperationType.BATCH, new byte[] {10, 3, 1})
+        assertThat(shard.in(session, 1, 1, Opcode.BATCH, new byte[] {10, 3, 1})
                         .applyOne()
                         .code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);

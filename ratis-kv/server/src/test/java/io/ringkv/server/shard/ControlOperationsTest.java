@@ -9,12 +9,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
 import io.ringkv.server.log.LogFormat;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.CreateShardOp;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +25,7 @@ class ControlOperationsTest {
         ShardFixture shard = new ShardFixture();
 
         assertThat(shard.opening(1, 1, put("a", "1"))
-                        .control(LogOperationType.FENCE, fence(5, 1))
+                        .control(Opcode.FENCE, fence(5, 1))
                         .apply())
                 .extracting(OperationOutcome::code)
                 .containsOnly(ErrorCode.STARTING);
@@ -38,7 +38,7 @@ class ControlOperationsTest {
         ShardFixture shard = new ShardFixture();
 
         assertThat(shard.at(7)
-                        .control(LogOperationType.CREATE_SHARD, ShardFixture.createBody(TokenRange.fullCircle()))
+                        .control(Opcode.CREATE_SHARD, ShardFixture.createBody(TokenRange.fullCircle()))
                         .opening(1, 1, put("a", "1"))
                         .apply())
                 .extracting(OperationOutcome::code)
@@ -66,7 +66,7 @@ class ControlOperationsTest {
         ShardMeta before = shard.meta();
 
         shard.control(
-                        LogOperationType.CREATE_SHARD,
+                        Opcode.CREATE_SHARD,
                         ShardFixture.createBody(TokenRange.fullCircle()).toBuilder()
                                 .setReplicaEpoch(99)
                                 .build())
@@ -86,9 +86,7 @@ class ControlOperationsTest {
             body.toBuilder().setLineage(ByteString.copyFrom(new byte[16])).build()
         }) {
             ShardFixture shard = new ShardFixture();
-            assertThat(shard.control(LogOperationType.CREATE_SHARD, bad)
-                            .applyOne()
-                            .code())
+            assertThat(shard.control(Opcode.CREATE_SHARD, bad).applyOne().code())
                     .isEqualTo(ErrorCode.INVALID_ARGUMENT);
             assertThat(shard.state().meta()).isNull();
         }
@@ -103,7 +101,7 @@ class ControlOperationsTest {
         assertThat(shard.ofIncarnation(2)
                         .at(9_999)
                         .in(session, 1, put("a", "1"))
-                        .control(LogOperationType.FENCE, fence(9, 9))
+                        .control(Opcode.FENCE, fence(9, 9))
                         .apply())
                 .extracting(OperationOutcome::code)
                 .containsOnly(ErrorCode.STALE_INCARNATION);
@@ -123,10 +121,7 @@ class ControlOperationsTest {
     void fenceRaisesTheReplicaEpochOnly() {
         ShardFixture shard = ShardFixture.created();
 
-        assertThat(shard.control(LogOperationType.FENCE, fence(5, 77))
-                        .applyOne()
-                        .code())
-                .isEqualTo(ErrorCode.OK);
+        assertThat(shard.control(Opcode.FENCE, fence(5, 77)).applyOne().code()).isEqualTo(ErrorCode.OK);
         assertThat(shard.meta().replicaEpoch()).isEqualTo(5);
         assertThat(shard.meta().currentOperation()).isEqualTo(77);
         assertThat(shard.meta().revision()).as("no mutation of data").isZero();
@@ -135,11 +130,11 @@ class ControlOperationsTest {
     @Test
     void fenceThatDoesNotRiseIsRefused() {
         ShardFixture shard = ShardFixture.created();
-        shard.control(LogOperationType.FENCE, fence(5, 77)).apply();
+        shard.control(Opcode.FENCE, fence(5, 77)).apply();
 
         for (long epoch : new long[] {5, 4, 0, -1}) {
             OperationOutcome outcome =
-                    shard.control(LogOperationType.FENCE, fence(epoch, 88)).applyOne();
+                    shard.control(Opcode.FENCE, fence(epoch, 88)).applyOne();
             assertThat(outcome.code()).isEqualTo(ErrorCode.STALE_INSTRUCTION);
             assertThat(outcome.number()).isEqualTo(5);
         }
@@ -150,21 +145,15 @@ class ControlOperationsTest {
     void levelNeverFallsAndUnknownLevelsHalt() throws Exception {
         ShardFixture shard = ShardFixture.created();
 
-        assertThat(shard.control(LogOperationType.SET_LEVEL, level(1))
-                        .applyOne()
-                        .number())
+        assertThat(shard.control(Opcode.SET_LEVEL, level(1)).applyOne().number())
                 .isEqualTo(1);
-        assertThat(shard.control(LogOperationType.SET_LEVEL, level(0))
-                        .applyOne()
-                        .code())
-                .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-        assertHalts(
-                LogOperationType.SET_LEVEL, level(LogFormat.HIGHEST_LEVEL + 1).toByteArray());
-        assertHalts(LogOperationType.SET_LEVEL, level(-1).toByteArray());
+        assertThat(shard.control(Opcode.SET_LEVEL, level(0)).applyOne().code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+        assertHalts(Opcode.SET_LEVEL, level(LogFormat.HIGHEST_LEVEL + 1).toByteArray());
+        assertHalts(Opcode.SET_LEVEL, level(-1).toByteArray());
         CreateShardOp future = ShardFixture.createBody(TokenRange.fullCircle()).toBuilder()
                 .setLevel(LogFormat.HIGHEST_LEVEL + 1)
                 .build();
-        assertHalts(LogOperationType.CREATE_SHARD, future.toByteArray());
+        assertHalts(Opcode.CREATE_SHARD, future.toByteArray());
     }
 
     @Test
@@ -172,26 +161,26 @@ class ControlOperationsTest {
         ShardFixture shard = ShardFixture.created();
         byte[] garbage = {-1, -1};
 
-        assertThat(shard.raw(LogOperationType.FENCE, garbage)
-                        .raw(LogOperationType.SET_LEVEL, garbage)
-                        .raw(LogOperationType.EXPIRE, garbage)
+        assertThat(shard.raw(Opcode.FENCE, garbage)
+                        .raw(Opcode.SET_LEVEL, garbage)
+                        .raw(Opcode.EXPIRE, garbage)
                         .apply())
                 .extracting(OperationOutcome::code)
                 .containsOnly(ErrorCode.INVALID_ARGUMENT);
         assertThat(new ShardFixture()
-                        .raw(LogOperationType.CREATE_SHARD, garbage)
+                        .raw(Opcode.CREATE_SHARD, garbage)
                         .applyOne()
                         .code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
     }
 
-    private static void assertHalts(LogOperationType type, byte[] body) throws EntryFormatException {
+    private static void assertHalts(Opcode type, byte[] body) throws EntryFormatException {
         ShardState state = new ShardState();
         ShardApplier applier = new ShardApplier(state, key -> null);
         EntryEncoder encoder = new EntryEncoder();
-        if (type != LogOperationType.CREATE_SHARD) {
+        if (type != Opcode.CREATE_SHARD) {
             encoder.add(
-                    LogOperationType.CREATE_SHARD,
+                    Opcode.CREATE_SHARD,
                     ShardFixture.createBody(TokenRange.fullCircle()).toByteArray());
         }
         encoder.add(type, body);

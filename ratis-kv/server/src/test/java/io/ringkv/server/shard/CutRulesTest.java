@@ -1,20 +1,20 @@
 package io.ringkv.server.shard;
 
-import static io.ringkv.server.log.LogOperationType.CUT;
-import static io.ringkv.server.log.LogOperationType.HOLD;
-import static io.ringkv.server.log.LogOperationType.RELEASE;
+import static io.ringkv.common.wire.Opcode.CUT;
+import static io.ringkv.common.wire.Opcode.HOLD;
+import static io.ringkv.common.wire.Opcode.RELEASE;
 import static io.ringkv.server.shard.ShardFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnWrite;
-import io.ringkv.server.log.LogOperationType;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +24,7 @@ final class CutRulesTest {
 
     @BeforeEach
     void raiseLevel() {
-        shard.control(LogOperationType.SET_LEVEL, ShardFixture.level(2)).apply();
+        shard.control(Opcode.SET_LEVEL, ShardFixture.level(2)).apply();
     }
 
     @Test
@@ -37,7 +37,7 @@ final class CutRulesTest {
 
         FinishOp.Builder commit = FinishOp.newBuilder();
         commit.addPartsBuilder().setId(id(1)).setPrepareId(prepareId);
-        shard.control(LogOperationType.COMMIT, commit.build()).apply();
+        shard.control(Opcode.COMMIT, commit.build()).apply();
 
         assertThat(send(CUT, hold).revision())
                 .isGreaterThanOrEqualTo(shard.record("key1").modRevision());
@@ -66,7 +66,7 @@ final class CutRulesTest {
         assertThat(send(RELEASE, hold).code()).isEqualTo(ErrorCode.HOLD_ENDED);
     }
 
-    private OperationOutcome send(LogOperationType type, long name) {
+    private OperationOutcome send(Opcode type, long name) {
         HoldOp body = HoldOp.newBuilder()
                 .setName(name)
                 .setRange(ShardMapMessages.toMessage(TokenRange.fullCircle()))
@@ -80,7 +80,7 @@ final class CutRulesTest {
                 .setFloor(1)
                 .addWrites(TxnWrite.newBuilder().setItem(ShardFixture.item(put("key" + sequence, "value"))))
                 .build();
-        return shard.control(LogOperationType.PREPARE, body).applyOne();
+        return shard.control(Opcode.PREPARE, body).applyOne();
     }
 
     private static TxnId id(int sequence) {

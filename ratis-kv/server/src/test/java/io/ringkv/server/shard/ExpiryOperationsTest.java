@@ -1,13 +1,13 @@
 package io.ringkv.server.shard;
 
-import static io.ringkv.server.log.LogOperationType.ABORT;
-import static io.ringkv.server.log.LogOperationType.COMMIT;
-import static io.ringkv.server.log.LogOperationType.EXPIRE_KEYS;
-import static io.ringkv.server.log.LogOperationType.GRANT;
-import static io.ringkv.server.log.LogOperationType.INCREMENT;
-import static io.ringkv.server.log.LogOperationType.RENEW;
-import static io.ringkv.server.log.LogOperationType.RESTORE_MARK;
-import static io.ringkv.server.log.LogOperationType.REVOKE;
+import static io.ringkv.common.wire.Opcode.ABORT;
+import static io.ringkv.common.wire.Opcode.COMMIT;
+import static io.ringkv.common.wire.Opcode.EXPIRE_KEYS;
+import static io.ringkv.common.wire.Opcode.GRANT;
+import static io.ringkv.common.wire.Opcode.INCREMENT;
+import static io.ringkv.common.wire.Opcode.RENEW;
+import static io.ringkv.common.wire.Opcode.RESTORE_MARK;
+import static io.ringkv.common.wire.Opcode.REVOKE;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static io.ringkv.server.shard.ShardFixture.bytes;
 import static org.assertj.core.api.Assertions.assertThat;

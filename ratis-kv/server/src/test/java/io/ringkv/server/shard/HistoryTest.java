@@ -1,12 +1,12 @@
 package io.ringkv.server.shard;
 
-import static io.ringkv.server.log.LogOperationType.BATCH;
-import static io.ringkv.server.log.LogOperationType.CUT;
-import static io.ringkv.server.log.LogOperationType.EXPIRE_KEYS;
-import static io.ringkv.server.log.LogOperationType.HOLD;
-import static io.ringkv.server.log.LogOperationType.RELEASE;
-import static io.ringkv.server.log.LogOperationType.RETAIN;
-import static io.ringkv.server.log.LogOperationType.TRIM;
+import static io.ringkv.common.wire.Opcode.BATCH;
+import static io.ringkv.common.wire.Opcode.CUT;
+import static io.ringkv.common.wire.Opcode.EXPIRE_KEYS;
+import static io.ringkv.common.wire.Opcode.HOLD;
+import static io.ringkv.common.wire.Opcode.RELEASE;
+import static io.ringkv.common.wire.Opcode.RETAIN;
+import static io.ringkv.common.wire.Opcode.TRIM;
 import static io.ringkv.server.shard.Level2Shard.RING;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static io.ringkv.server.shard.ShardFixture.bytes;

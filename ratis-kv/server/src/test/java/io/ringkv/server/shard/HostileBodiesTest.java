@@ -6,11 +6,11 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.IncrementOp;
 import io.ringkv.rpc.PutOp;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.MalformedBytesException;
 import java.util.Arrays;
 import java.util.Random;
@@ -21,13 +21,8 @@ class HostileBodiesTest {
     /** Multiplier for the number of rounds. */
     private static final int TIMES = Integer.getInteger("ringkv.fuzz.times", 1);
 
-    private static final LogOperationType[] TYPES = {
-        LogOperationType.PUT,
-        LogOperationType.DELETE,
-        LogOperationType.COMPARE_AND_SET,
-        LogOperationType.INCREMENT,
-        LogOperationType.BATCH,
-        LogOperationType.RESOLVE
+    private static final Opcode[] TYPES = {
+        Opcode.PUT, Opcode.DELETE, Opcode.COMPARE_AND_SET, Opcode.INCREMENT, Opcode.BATCH, Opcode.RESOLVE
     };
 
     @Test
@@ -38,7 +33,7 @@ class HostileBodiesTest {
             long session = shard.openSession(1, 1000);
             for (int i = 1; i <= 30; i++) {
                 byte[] body = randomBody(random);
-                LogOperationType type = TYPES[random.nextInt(TYPES.length)];
+                Opcode type = TYPES[random.nextInt(TYPES.length)];
                 assertThat(shard.in(session, i, Math.max(1, i - 5), type, body).apply())
                         .as("seed %d", seed)
                         .hasSize(1);
@@ -51,18 +46,18 @@ class HostileBodiesTest {
     void whatIsAcceptedIsAcceptedByTheGeneratedParserToo() {
         for (long seed = 0; seed < 2_000L * TIMES; seed++) {
             Random random = new Random(seed);
-            assertNoMoreLenient(seed, random, LogOperationType.PUT, ShardFixture.put("key", "value"), PutOp.parser());
-            assertNoMoreLenient(seed, random, LogOperationType.DELETE, ShardFixture.delete("key"), DeleteOp.parser());
+            assertNoMoreLenient(seed, random, Opcode.PUT, ShardFixture.put("key", "value"), PutOp.parser());
+            assertNoMoreLenient(seed, random, Opcode.DELETE, ShardFixture.delete("key"), DeleteOp.parser());
             assertNoMoreLenient(
                     seed,
                     random,
-                    LogOperationType.INCREMENT,
+                    Opcode.INCREMENT,
                     ShardFixture.increment("key", random.nextLong()),
                     IncrementOp.parser());
             assertNoMoreLenient(
                     seed,
                     random,
-                    LogOperationType.COMPARE_AND_SET,
+                    Opcode.COMPARE_AND_SET,
                     ShardFixture.cas("key")
                             .setExpectedRevision(random.nextLong())
                             .setValue(ShardFixture.bytes("value"))
@@ -138,11 +133,7 @@ class HostileBodiesTest {
     }
 
     private static void assertNoMoreLenient(
-            long seed,
-            Random random,
-            LogOperationType type,
-            MessageLite message,
-            Parser<? extends MessageLite> parser) {
+            long seed, Random random, Opcode type, MessageLite message, Parser<? extends MessageLite> parser) {
         byte[] body = message.toByteArray();
         byte[] damaged = Arrays.copyOf(body, random.nextInt(body.length + 1));
         if (damaged.length > 0 && random.nextBoolean()) {
@@ -153,7 +144,7 @@ class HostileBodiesTest {
         }
     }
 
-    private static boolean readable(LogOperationType type, byte[] body) {
+    private static boolean readable(Opcode type, byte[] body) {
         try {
             new KeyCommand().read(type, body, 0, body.length);
             return true;

@@ -7,8 +7,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.IdempotentOp;
-import io.ringkv.server.log.LogOperationType;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ class IdempotencyRecordsTest {
     private long client;
 
     private static ShardFixture atLevel2(ShardFixture shard) {
-        shard.control(LogOperationType.SET_LEVEL, ShardFixture.level(2)).apply();
+        shard.control(Opcode.SET_LEVEL, ShardFixture.level(2)).apply();
         return shard;
     }
 
@@ -29,7 +29,7 @@ class IdempotencyRecordsTest {
     private OperationOutcome send(ShardFixture to, long key, IdempotentOp.Builder write) {
         write.setKeyDigest(ByteString.copyFrom(ShardFixture.clientBytes(0, key)));
         long session = to.openSession(++client, 0);
-        return to.in(session, 1, 1, LogOperationType.IDEMPOTENT, write.build().toByteArray())
+        return to.in(session, 1, 1, Opcode.IDEMPOTENT, write.build().toByteArray())
                 .applyOne();
     }
 

@@ -214,8 +214,7 @@ class KeyOperationsTest {
         byte[] body = com.google.protobuf.ByteString.copyFrom(put("x", "1").toByteArray())
                 .concat(put("a", "2").toByteString())
                 .toByteArray();
-        shard.in(session, ++sequence, 1, io.ringkv.server.log.LogOperationType.PUT, body)
-                .apply();
+        shard.in(session, ++sequence, 1, io.ringkv.common.wire.Opcode.PUT, body).apply();
         assertThat(shard.value("a")).isEqualTo("2");
         assertThat(shard.value("x")).isEqualTo("absent");
     }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.HoldOp;
@@ -13,7 +14,6 @@ import io.ringkv.rpc.SplitShard;
 import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.SplitBeginOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class Level2RecordsTest {
         ByteString lease = TxnMessages.leaseId(
                 new Token(7),
                 shard.send(
-                                LogOperationType.GRANT,
+                                Opcode.GRANT,
                                 GrantOp.newBuilder()
                                         .setToken(7)
                                         .setTtlMillis(5_000)
@@ -41,25 +41,24 @@ class Level2RecordsTest {
                 .revision();
         shard.send(
                 id.getSequence(),
-                LogOperationType.TXN,
+                Opcode.TXN,
                 TxnOp.newBuilder()
                         .setId(id)
                         .addParts(TxnPart.newBuilder().setShard(4).setPrepareId(9))
                         .build());
         String withPart = shard.fixture.state().digest().toString();
 
-        shard.finish(LogOperationType.COMMIT, id, prepareId);
-        long hold =
-                shard.send(LogOperationType.HOLD, HoldOp.getDefaultInstance()).revision();
+        shard.finish(Opcode.COMMIT, id, prepareId);
+        long hold = shard.send(Opcode.HOLD, HoldOp.getDefaultInstance()).revision();
         shard.send(
-                LogOperationType.SPLIT_BEGIN,
+                Opcode.SPLIT_BEGIN,
                 SplitBeginOp.newBuilder()
                         .setSplit(SplitShard.newBuilder().setToken(1).setChildShard(8))
                         .setReplicaEpoch(1)
                         .setHold(hold)
                         .build());
         shard.send(
-                LogOperationType.IDEMPOTENT,
+                Opcode.IDEMPOTENT,
                 IdempotentOp.newBuilder()
                         .setPut(ShardFixture.put("e", "once"))
                         .setKeyDigest(lease)

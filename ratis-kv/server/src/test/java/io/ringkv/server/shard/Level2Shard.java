@@ -4,6 +4,7 @@ import static io.ringkv.server.shard.ShardFixture.bytes;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.PrepareOp;
@@ -13,7 +14,6 @@ import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.engine.ShardView;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.Iterator;
 import java.util.List;
@@ -35,7 +35,7 @@ final class Level2Shard implements ShardView {
 
     Level2Shard(TokenRange range) {
         fixture = ShardFixture.created(range);
-        fixture.control(LogOperationType.SET_LEVEL, ShardFixture.level(2)).apply();
+        fixture.control(Opcode.SET_LEVEL, ShardFixture.level(2)).apply();
         session = fixture.openSession(1, SessionTable.MAX_IDLE_MILLIS);
     }
 
@@ -53,13 +53,13 @@ final class Level2Shard implements ShardView {
                 .build();
     }
 
-    OperationOutcome send(LogOperationType type, MessageLite body) {
+    OperationOutcome send(Opcode type, MessageLite body) {
         return type.inSession()
                 ? send(++sequence, type, body)
                 : published(fixture.control(type, body).applyOne());
     }
 
-    OperationOutcome send(long number, LogOperationType type, MessageLite body) {
+    OperationOutcome send(long number, Opcode type, MessageLite body) {
         return published(fixture.in(session, number, Math.max(1, number - 100), type, body.toByteArray())
                 .applyOne());
     }
@@ -70,16 +70,16 @@ final class Level2Shard implements ShardView {
     }
 
     OperationOutcome put(String key, String value) {
-        return send(LogOperationType.PUT, ShardFixture.put(key, value));
+        return send(Opcode.PUT, ShardFixture.put(key, value));
     }
 
     OperationOutcome delete(String key) {
-        return send(LogOperationType.DELETE, ShardFixture.delete(key));
+        return send(Opcode.DELETE, ShardFixture.delete(key));
     }
 
     OperationOutcome txn(TxnWrite.Builder... writes) {
         return send(
-                LogOperationType.TXN,
+                Opcode.TXN,
                 TxnOp.newBuilder()
                         .addAllWrites(
                                 Stream.of(writes).map(TxnWrite.Builder::build).toList())
@@ -88,7 +88,7 @@ final class Level2Shard implements ShardView {
 
     OperationOutcome prepare(TxnId id, List<TxnCheck> checks, TxnWrite.Builder... writes) {
         return send(
-                LogOperationType.PREPARE,
+                Opcode.PREPARE,
                 PrepareOp.newBuilder()
                         .setId(id)
                         .setFloor(1)
@@ -98,7 +98,7 @@ final class Level2Shard implements ShardView {
                         .build());
     }
 
-    OperationOutcome finish(LogOperationType type, TxnId id, long prepareId) {
+    OperationOutcome finish(Opcode type, TxnId id, long prepareId) {
         return send(
                 type,
                 FinishOp.newBuilder()
@@ -107,7 +107,7 @@ final class Level2Shard implements ShardView {
     }
 
     long retain() {
-        return send(LogOperationType.RETAIN, RetainOp.getDefaultInstance()).revision();
+        return send(Opcode.RETAIN, RetainOp.getDefaultInstance()).revision();
     }
 
     static TxnWrite.Builder write(String key, String value) {

@@ -4,7 +4,7 @@ import static io.ringkv.server.shard.ShardFixture.put;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.proto.RestoreMarkOp;
 import org.junit.jupiter.api.Test;
 
@@ -18,7 +18,7 @@ final class RestoreMarkTest {
         shard.in(session, 1, put("a", "1")).apply();
 
         OperationOutcome outcome =
-                shard.control(LogOperationType.RESTORE_MARK, mark(2, 9, 1_000)).applyOne();
+                shard.control(Opcode.RESTORE_MARK, mark(2, 9, 1_000)).applyOne();
 
         assertThat(outcome.code()).isEqualTo(ErrorCode.OK);
         assertThat(shard.value("a")).isEqualTo("1");
@@ -43,7 +43,7 @@ final class RestoreMarkTest {
     void givesNoRevisionBelowItsFloorAgain() {
         ShardFixture shard = ShardFixture.created();
         shard.opening(1, 1, put("a", "1")).apply();
-        shard.control(LogOperationType.RESTORE_MARK, mark(2, 9, 1_000)).apply();
+        shard.control(Opcode.RESTORE_MARK, mark(2, 9, 1_000)).apply();
 
         shard.ofIncarnation(2).opening(2, 1, put("a", "2")).apply();
 
@@ -53,7 +53,7 @@ final class RestoreMarkTest {
     @Test
     void refusesRequestsOfTheFormerIncarnation() {
         ShardFixture shard = ShardFixture.created();
-        shard.control(LogOperationType.RESTORE_MARK, mark(2, 9, 1_000)).apply();
+        shard.control(Opcode.RESTORE_MARK, mark(2, 9, 1_000)).apply();
 
         assertThat(shard.ofIncarnation(1)
                         .opening(1, 1, put("a", "1"))
@@ -68,13 +68,11 @@ final class RestoreMarkTest {
         shard.opening(1, 1, put("a", "1")).apply();
         ShardMeta before = shard.meta();
 
-        assertThat(shard.control(LogOperationType.RESTORE_MARK, mark(1, 9, 1_000))
+        assertThat(shard.control(Opcode.RESTORE_MARK, mark(1, 9, 1_000))
                         .applyOne()
                         .code())
                 .isEqualTo(ErrorCode.STALE_INSTRUCTION);
-        assertThat(shard.raw(LogOperationType.RESTORE_MARK, new byte[] {-1})
-                        .applyOne()
-                        .code())
+        assertThat(shard.raw(Opcode.RESTORE_MARK, new byte[] {-1}).applyOne().code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
         assertThat(shard.meta()).isEqualTo(before);
     }

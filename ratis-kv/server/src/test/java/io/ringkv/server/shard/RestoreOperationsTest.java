@@ -8,11 +8,11 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.rpc.LoadOp;
-import io.ringkv.server.log.LogOperationType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -32,7 +32,7 @@ final class RestoreOperationsTest {
     private static ShardFixture closed(TokenRange range) {
         ShardFixture fixture = new ShardFixture();
         fixture.control(
-                        LogOperationType.CREATE_SHARD,
+                        Opcode.CREATE_SHARD,
                         ShardFixture.createBody(range).toBuilder()
                                 .setLevel(2)
                                 .setRestoreRevision(REVISION)
@@ -44,8 +44,8 @@ final class RestoreOperationsTest {
     @Test
     void aClosedShardRefusesUsers() {
         List<OperationOutcome> outcomes = shard.opening(1, 1, put("key", "early"))
-                .control(LogOperationType.OPEN, ShardFixture.open(1, 0))
-                .control(LogOperationType.HOLD, HoldOp.getDefaultInstance())
+                .control(Opcode.OPEN, ShardFixture.open(1, 0))
+                .control(Opcode.HOLD, HoldOp.getDefaultInstance())
                 .apply();
 
         assertThat(outcomes).extracting(OperationOutcome::code).containsOnly(ErrorCode.RESTORING);
@@ -101,7 +101,7 @@ final class RestoreOperationsTest {
 
     private static ErrorCode load(ShardFixture into, Entry... entries) {
         return into.control(
-                        LogOperationType.LOAD,
+                        Opcode.LOAD,
                         LoadOp.newBuilder().addAllEntries(List.of(entries)).build())
                 .applyOne()
                 .code();
@@ -109,7 +109,7 @@ final class RestoreOperationsTest {
 
     private void end(long shardTimeMillis) {
         shard.control(
-                        LogOperationType.END_RESTORE,
+                        Opcode.END_RESTORE,
                         EndRestoreOp.newBuilder()
                                 .setShardTimeMillis(shardTimeMillis)
                                 .build())

@@ -5,14 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClientId;
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class SessionIdsTest {
     private static ShardFixture atLevelTwo() {
         ShardFixture shard = ShardFixture.created();
-        shard.control(LogOperationType.SET_LEVEL, ShardFixture.level(2)).apply();
+        shard.control(Opcode.SET_LEVEL, ShardFixture.level(2)).apply();
         return shard;
     }
 
@@ -26,7 +26,7 @@ class SessionIdsTest {
         assertThat(shard.in(SessionIds.NONE, 1, put("k", "v")).applyOne().code())
                 .isEqualTo(ErrorCode.SESSION_EXPIRED);
 
-        shard.in(1, 0, 0, LogOperationType.CLOSE, new byte[0]).apply();
+        shard.in(1, 0, 0, Opcode.CLOSE, new byte[0]).apply();
         assertThat(owners).isEmpty();
     }
 
@@ -45,7 +45,7 @@ class SessionIdsTest {
     void aClientThatOpensASessionAgainGetsANewId() {
         ShardFixture shard = atLevelTwo();
         long first = shard.openSession(7, 0);
-        shard.in(first, 0, 0, LogOperationType.CLOSE, new byte[0]).apply();
+        shard.in(first, 0, 0, Opcode.CLOSE, new byte[0]).apply();
 
         assertThat(shard.openSession(7, 0)).isNotEqualTo(first);
     }
@@ -56,7 +56,7 @@ class SessionIdsTest {
         ShardFixture shard = atLevelTwo();
 
         OperationOutcome opened =
-                shard.control(LogOperationType.OPEN, ShardFixture.open(7, 0)).applyOne();
+                shard.control(Opcode.OPEN, ShardFixture.open(7, 0)).applyOne();
 
         assertThat(opened.number()).isEqualTo(0x6f45248204664b98L);
         assertThat(opened.revision()).isEqualTo(1);

@@ -13,8 +13,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.CloseOp;
-import io.ringkv.server.log.LogOperationType;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -47,7 +47,7 @@ class SessionRulesTest {
     void openingAgainNeverShortensTheIdleTime() {
         long session = shard.openSession(1, 50_000);
         shard.openSession(1, 1_000);
-        shard.at(40_000).control(LogOperationType.EXPIRE, expire(session)).apply();
+        shard.at(40_000).control(Opcode.EXPIRE, expire(session)).apply();
 
         assertThat(shard.openSession(1, 1_000)).isEqualTo(session);
     }
@@ -167,7 +167,7 @@ class SessionRulesTest {
     void malformedBodyIsARefusalAndStored() {
         long session = shard.openSession(1, 1000);
 
-        assertThat(shard.in(session, 1, 1, LogOperationType.PUT, new byte[] {-1})
+        assertThat(shard.in(session, 1, 1, Opcode.PUT, new byte[] {-1})
                         .applyOne()
                         .code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
@@ -235,7 +235,7 @@ class SessionRulesTest {
     void refusalsByTheTableChangeNoDataButCountAsUse() {
         long session = shard.openSession(1, 1_000);
         shard.at(900).in(session, 5000, put("a", "1")).apply();
-        shard.at(1_800).control(LogOperationType.EXPIRE, expire(session)).apply();
+        shard.at(1_800).control(Opcode.EXPIRE, expire(session)).apply();
 
         assertThat(shard.state().sessions().find(session)).isNotNull();
         assertThat(shard.records()).isEmpty();
@@ -294,7 +294,7 @@ class SessionRulesTest {
         shard.at(900).in(used, 1, put("a", "1")).apply();
 
         OperationOutcome outcome = shard.at(1_001)
-                .control(LogOperationType.EXPIRE, expire(idle, used, patient, 99L))
+                .control(Opcode.EXPIRE, expire(idle, used, patient, 99L))
                 .applyOne();
 
         assertThat(outcome.number()).isEqualTo(1);
@@ -306,7 +306,7 @@ class SessionRulesTest {
     @Test
     void sessionAtItsLimitIsNotIdleYet() {
         long session = shard.at(0).openSession(1, 1_000);
-        shard.at(1_000).control(LogOperationType.EXPIRE, expire(session)).apply();
+        shard.at(1_000).control(Opcode.EXPIRE, expire(session)).apply();
         assertThat(shard.state().sessions().find(session)).isNotNull();
         assertThat(shard.state().sessions().idle(1_000, 9)).isEmpty();
         assertThat(shard.state().sessions().idle(1_001, 9)).containsExactly(session);
@@ -319,7 +319,7 @@ class SessionRulesTest {
             sessions[i] = shard.at(0).openSession(i + 1, 1);
         }
         assertThat(shard.at(10_000)
-                        .control(LogOperationType.EXPIRE, expire(sessions))
+                        .control(Opcode.EXPIRE, expire(sessions))
                         .applyOne()
                         .code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
@@ -345,11 +345,8 @@ class SessionRulesTest {
 
     @Test
     void openWithoutProperClientIdIsRefused() {
-        assertThat(shard.control(LogOperationType.OPEN, open(0, 1)).applyOne().code())
-                .isEqualTo(ErrorCode.INVALID_ARGUMENT);
-        assertThat(shard.raw(LogOperationType.OPEN, new byte[] {10, 1, 1})
-                        .applyOne()
-                        .code())
+        assertThat(shard.control(Opcode.OPEN, open(0, 1)).applyOne().code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
+        assertThat(shard.raw(Opcode.OPEN, new byte[] {10, 1, 1}).applyOne().code())
                 .isEqualTo(ErrorCode.INVALID_ARGUMENT);
         assertThat(shard.opening(0, 1, put("a", "1")).applyOne().code()).isEqualTo(ErrorCode.INVALID_ARGUMENT);
         assertThat(shard.meta().revision()).isZero();

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.CloseOp;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.OpenOp;
-import io.ringkv.server.log.LogOperationType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,7 +82,7 @@ class ShardApplierComparisonTest {
                 addWrite(session);
             } else if (kind < 15) {
                 OpenOp open = randomOpen();
-                shard.control(LogOperationType.OPEN, open);
+                shard.control(Opcode.OPEN, open);
                 expected.add(naive.control(open, 0, 0));
             } else if (kind < 17) {
                 long sequence = sequenceNear(session);
@@ -92,14 +92,14 @@ class ShardApplierComparisonTest {
                 expected.add(naive.control(resolve, session, floor));
             } else if (kind == 17) {
                 MessageLite expire = ShardFixture.expire(session, randomSession(), randomSession());
-                shard.control(LogOperationType.EXPIRE, expire);
+                shard.control(Opcode.EXPIRE, expire);
                 expected.add(naive.control(expire, 0, 0));
             } else if (kind == 18 && random.nextInt(5) == 0) {
                 shard.in(session, 0, 1, CloseOp.getDefaultInstance());
                 expected.add(naive.control(CloseOp.getDefaultInstance(), session, 1));
             } else {
                 MessageLite fence = ShardFixture.fence(random.nextInt(6), random.nextInt(100));
-                shard.control(LogOperationType.FENCE, fence);
+                shard.control(Opcode.FENCE, fence);
                 expected.add(naive.control(fence, 0, 0));
             }
         }
@@ -108,7 +108,7 @@ class ShardApplierComparisonTest {
             long sequence = sequenceNear(session);
             long floor = floorNear(session);
             if (random.nextInt(30) == 0) {
-                shard.in(session, sequence, floor, LogOperationType.PUT, new byte[] {-1});
+                shard.in(session, sequence, floor, Opcode.PUT, new byte[] {-1});
                 expected.add(naive.write(session, null, sequence, floor, null));
                 return;
             }

@@ -5,6 +5,7 @@ import com.google.protobuf.MessageLite;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CompareAndSetOp;
@@ -16,7 +17,6 @@ import io.ringkv.rpc.ResolveOp;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.CreateShardOp;
 import io.ringkv.server.proto.ExpireOp;
 import io.ringkv.server.proto.FenceOp;
@@ -63,7 +63,7 @@ public final class ShardFixture {
 
     static ShardFixture created(TokenRange range) {
         ShardFixture fixture = new ShardFixture();
-        fixture.control(LogOperationType.CREATE_SHARD, createBody(range)).apply();
+        fixture.control(Opcode.CREATE_SHARD, createBody(range)).apply();
         return fixture;
     }
 
@@ -117,12 +117,12 @@ public final class ShardFixture {
         return this;
     }
 
-    public ShardFixture control(LogOperationType type, MessageLite body) {
+    public ShardFixture control(Opcode type, MessageLite body) {
         encoder.add(type, body.toByteArray());
         return this;
     }
 
-    ShardFixture raw(LogOperationType type, byte[] body) {
+    ShardFixture raw(Opcode type, byte[] body) {
         encoder.add(type, body, 0, body.length);
         return this;
     }
@@ -136,7 +136,7 @@ public final class ShardFixture {
         return in(session, sequence, floor, typeOf(body), body.toByteArray());
     }
 
-    ShardFixture in(long session, long sequence, long floor, LogOperationType type, byte[] body) {
+    ShardFixture in(long session, long sequence, long floor, Opcode type, byte[] body) {
         encoder.add(type, session, sequence, floor, body, 0, body.length);
         return this;
     }
@@ -193,9 +193,7 @@ public final class ShardFixture {
 
     /** Opens a session for a client with this number as id; its own entry. */
     public long openSession(long client, long idleMillis) {
-        return control(LogOperationType.OPEN, open(client, idleMillis))
-                .applyOne()
-                .number();
+        return control(Opcode.OPEN, open(client, idleMillis)).applyOne().number();
     }
 
     /** The stored record of a key, which must exist. */
@@ -237,21 +235,21 @@ public final class ShardFixture {
         return fresh.digest();
     }
 
-    private static LogOperationType typeOf(MessageLite body) {
+    private static Opcode typeOf(MessageLite body) {
         if (body instanceof PutOp) {
-            return LogOperationType.PUT;
+            return Opcode.PUT;
         } else if (body instanceof DeleteOp) {
-            return LogOperationType.DELETE;
+            return Opcode.DELETE;
         } else if (body instanceof CompareAndSetOp) {
-            return LogOperationType.COMPARE_AND_SET;
+            return Opcode.COMPARE_AND_SET;
         } else if (body instanceof IncrementOp) {
-            return LogOperationType.INCREMENT;
+            return Opcode.INCREMENT;
         } else if (body instanceof BatchOp) {
-            return LogOperationType.BATCH;
+            return Opcode.BATCH;
         } else if (body instanceof ResolveOp) {
-            return LogOperationType.RESOLVE;
+            return Opcode.RESOLVE;
         }
-        return LogOperationType.CLOSE;
+        return Opcode.CLOSE;
     }
 
     public static PutOp put(String key, String value) {

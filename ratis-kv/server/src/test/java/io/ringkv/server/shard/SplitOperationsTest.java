@@ -1,16 +1,16 @@
 package io.ringkv.server.shard;
 
-import static io.ringkv.server.log.LogOperationType.ABORT;
-import static io.ringkv.server.log.LogOperationType.EXPIRE_KEYS;
-import static io.ringkv.server.log.LogOperationType.FENCE;
-import static io.ringkv.server.log.LogOperationType.GRANT;
-import static io.ringkv.server.log.LogOperationType.HOLD;
-import static io.ringkv.server.log.LogOperationType.IDEMPOTENT;
-import static io.ringkv.server.log.LogOperationType.PURGE;
-import static io.ringkv.server.log.LogOperationType.RESTORE_MARK;
-import static io.ringkv.server.log.LogOperationType.SPLIT_BEGIN;
-import static io.ringkv.server.log.LogOperationType.SPLIT_END;
-import static io.ringkv.server.log.LogOperationType.TRIM;
+import static io.ringkv.common.wire.Opcode.ABORT;
+import static io.ringkv.common.wire.Opcode.EXPIRE_KEYS;
+import static io.ringkv.common.wire.Opcode.FENCE;
+import static io.ringkv.common.wire.Opcode.GRANT;
+import static io.ringkv.common.wire.Opcode.HOLD;
+import static io.ringkv.common.wire.Opcode.IDEMPOTENT;
+import static io.ringkv.common.wire.Opcode.PURGE;
+import static io.ringkv.common.wire.Opcode.RESTORE_MARK;
+import static io.ringkv.common.wire.Opcode.SPLIT_BEGIN;
+import static io.ringkv.common.wire.Opcode.SPLIT_END;
+import static io.ringkv.common.wire.Opcode.TRIM;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,21 +1,21 @@
 package io.ringkv.server.shard;
 
-import static io.ringkv.server.log.LogOperationType.ABORT;
-import static io.ringkv.server.log.LogOperationType.BATCH;
-import static io.ringkv.server.log.LogOperationType.COMMIT;
-import static io.ringkv.server.log.LogOperationType.CUT;
-import static io.ringkv.server.log.LogOperationType.DECIDE;
-import static io.ringkv.server.log.LogOperationType.FORGET;
-import static io.ringkv.server.log.LogOperationType.HOLD;
-import static io.ringkv.server.log.LogOperationType.OPEN;
-import static io.ringkv.server.log.LogOperationType.PREPARE;
-import static io.ringkv.server.log.LogOperationType.PUT;
-import static io.ringkv.server.log.LogOperationType.RELEASE;
-import static io.ringkv.server.log.LogOperationType.RESTORE_MARK;
-import static io.ringkv.server.log.LogOperationType.RETAIN;
-import static io.ringkv.server.log.LogOperationType.SET_LEVEL;
-import static io.ringkv.server.log.LogOperationType.TRIM;
-import static io.ringkv.server.log.LogOperationType.TXN;
+import static io.ringkv.common.wire.Opcode.ABORT;
+import static io.ringkv.common.wire.Opcode.BATCH;
+import static io.ringkv.common.wire.Opcode.COMMIT;
+import static io.ringkv.common.wire.Opcode.CUT;
+import static io.ringkv.common.wire.Opcode.DECIDE;
+import static io.ringkv.common.wire.Opcode.FORGET;
+import static io.ringkv.common.wire.Opcode.HOLD;
+import static io.ringkv.common.wire.Opcode.OPEN;
+import static io.ringkv.common.wire.Opcode.PREPARE;
+import static io.ringkv.common.wire.Opcode.PUT;
+import static io.ringkv.common.wire.Opcode.RELEASE;
+import static io.ringkv.common.wire.Opcode.RESTORE_MARK;
+import static io.ringkv.common.wire.Opcode.RETAIN;
+import static io.ringkv.common.wire.Opcode.SET_LEVEL;
+import static io.ringkv.common.wire.Opcode.TRIM;
+import static io.ringkv.common.wire.Opcode.TXN;
 import static io.ringkv.server.shard.Level2Shard.read;
 import static io.ringkv.server.shard.Level2Shard.write;
 import static io.ringkv.server.shard.ShardFixture.bytes;
@@ -24,6 +24,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.HoldOp;
@@ -33,7 +34,6 @@ import io.ringkv.rpc.TxnId;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
 import io.ringkv.rpc.TxnWrite;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.CommitRecord;
 import io.ringkv.server.proto.ForgetOp;
 import io.ringkv.server.shard.txn.TransactionOperations;
@@ -316,10 +316,9 @@ class TransactionOperationsTest {
     void noNewOperationChangesAShardAtLevel1() {
         ShardFixture old = ShardFixture.created();
         long session = old.openSession(1, 0);
-        List<LogOperationType> types = Stream.of(LogOperationType.values())
-                .filter(type -> type.firstLevel() > 1)
-                .toList();
-        for (LogOperationType type : types) {
+        List<Opcode> types =
+                Opcode.LOGGED.stream().filter(type -> type.firstLevel() > 1).toList();
+        for (Opcode type : types) {
             ShardFixture sent = type.inSession()
                     ? old.in(session, type.number(), 1, type, new byte[0])
                     : old.raw(type, new byte[0]);

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.common.id.ShardId;
-import io.ringkv.server.log.LogOperationType;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.MalformedBytesException;
 import io.ringkv.server.proto.SetLevelOp;
 import io.ringkv.server.shard.InternalKey;
@@ -48,9 +48,7 @@ class CleanMarkerTest {
     @Test
     void keepsTheNumberOfIdempotencyBuckets() {
         ShardFixture shard = ShardFixture.created();
-        shard.control(
-                        LogOperationType.SET_LEVEL,
-                        SetLevelOp.newBuilder().setLevel(2).build())
+        shard.control(Opcode.SET_LEVEL, SetLevelOp.newBuilder().setLevel(2).build())
                 .apply();
         shard.state().countRecord(new byte[] {InternalKey.IDEMPOTENCY, 0, 0, 0}, null, new byte[1]);
         byte[] bytes =

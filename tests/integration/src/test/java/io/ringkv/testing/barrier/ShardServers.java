@@ -5,6 +5,7 @@ import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.CreateReplica;
 import io.ringkv.rpc.Instruction;
 import io.ringkv.rpc.PutOp;
@@ -17,7 +18,6 @@ import io.ringkv.server.barrier.BarrierSettings;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.testing.barrier.ShardServer.Answer;
 import io.ringkv.testing.ratis.LinkFaults;
@@ -264,7 +264,7 @@ final class ShardServers implements AutoCloseable {
                 .build()
                 .toByteArray();
         EntryEncoder encoder = new EntryEncoder();
-        encoder.addOpening(LogOperationType.PUT, 1, ++sequence, 0, 1, 1, body, 0, body.length);
+        encoder.addOpening(Opcode.PUT, 1, ++sequence, 0, 1, 1, body, 0, body.length);
         return encoder.finish(new EntryHeader(1, ShardServer.SHARD.value(), 1, 1, 0, 0, 0));
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.manager.log.SnapshotCodec;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerFormatCheck;
@@ -18,7 +19,6 @@ import io.ringkv.process.config.ConfigLoader;
 import io.ringkv.server.agent.ShardMapFile;
 import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryHeader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerFormatCheck;
 import io.ringkv.server.main.ServerProcess;
@@ -207,7 +207,7 @@ final class FileFormatsTest {
 
     private static byte[] shardEntry(int level) {
         EntryEncoder encoder = new EntryEncoder();
-        encoder.add(LogOperationType.SET_LEVEL, new byte[0]);
+        encoder.add(Opcode.SET_LEVEL, new byte[0]);
         return encoder.finish(new EntryHeader(level, 1, 1, 1, 0, 0, 1));
     }
 

@@ -3,9 +3,9 @@ package io.ringkv.lab.sabotage;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.replica.ReplicaHost;
@@ -77,7 +77,7 @@ final class EarlyAnswers implements ServerParts {
                 List<OperationOutcome> outcomes = new ArrayList<>();
                 OperationCursor operation = entry.operations();
                 while (operation.next()) {
-                    if (operation.type() != LogOperationType.PUT || operation.opening()) {
+                    if (operation.type() != Opcode.PUT || operation.opening()) {
                         return null;
                     }
                     long revision = meta.revision() + 1 + outcomes.size();

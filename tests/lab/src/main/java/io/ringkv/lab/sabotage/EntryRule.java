@@ -2,6 +2,7 @@ package io.ringkv.lab.sabotage;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardReader;
@@ -9,7 +10,6 @@ import io.ringkv.server.log.EntryEncoder;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.shard.EntryOutcome;
@@ -66,7 +66,7 @@ interface EntryRule {
     }
 
     /** Adds a write of another type, with another body, in the place of one. */
-    static void replace(OperationCursor operation, LogOperationType type, byte[] body, EntryEncoder to) {
+    static void replace(OperationCursor operation, Opcode type, byte[] body, EntryEncoder to) {
         if (operation.opening()) {
             to.addOpening(
                     type,
@@ -94,7 +94,7 @@ interface EntryRule {
     }
 
     /** A rule that gives the operations of one type another body. */
-    static EntryRule changing(LogOperationType type, Function<OperationCursor, MessageLite.Builder> body) {
+    static EntryRule changing(Opcode type, Function<OperationCursor, MessageLite.Builder> body) {
         return (place, to) -> {
             if (place.operation().type() == type) {
                 rewrite(place.operation(), body.apply(place.operation()), to);
@@ -106,7 +106,7 @@ interface EntryRule {
 
     /** Adds, in the place of a write, one that is refused and changes nothing. */
     static void refuse(OperationCursor operation, EntryEncoder to) {
-        replace(operation, LogOperationType.BATCH, new byte[0], to);
+        replace(operation, Opcode.BATCH, new byte[0], to);
     }
 
     /** Body of an operation. */

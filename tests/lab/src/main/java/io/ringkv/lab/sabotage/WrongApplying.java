@@ -2,12 +2,12 @@ package io.ringkv.lab.sabotage;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.ringkv.common.id.ClientId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.CompareAndSetOp;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.server.log.EntryEncoder;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.shard.ClientSession;
 import java.util.HashMap;
@@ -36,13 +36,13 @@ final class WrongApplying {
     static EntryRule halfBatches() {
         return (place, to) -> {
             OperationCursor operation = place.operation();
-            if (operation.type() == LogOperationType.BATCH) {
+            if (operation.type() == Opcode.BATCH) {
                 BatchOp batch = read(() -> BatchOp.parseFrom(EntryRule.body(operation)));
                 BatchOp half = batch.toBuilder()
                         .clearItems()
                         .addAllItems(batch.getItemsList().subList(0, (batch.getItemsCount() + 1) / 2))
                         .build();
-                EntryRule.replace(operation, LogOperationType.BATCH, half.toByteArray(), to);
+                EntryRule.replace(operation, Opcode.BATCH, half.toByteArray(), to);
             } else {
                 EntryRule.copy(operation, to);
             }
@@ -53,7 +53,7 @@ final class WrongApplying {
     static EntryRule withoutRevisionCheck() {
         return (place, to) -> {
             OperationCursor operation = place.operation();
-            if (operation.type() == LogOperationType.COMPARE_AND_SET) {
+            if (operation.type() == Opcode.COMPARE_AND_SET) {
                 CompareAndSetOp change = read(() -> CompareAndSetOp.parseFrom(EntryRule.body(operation)));
                 if (change.hasExpectedRevision()) {
                     writeUnconditionally(operation, change, to);
@@ -67,14 +67,14 @@ final class WrongApplying {
     private static void writeUnconditionally(OperationCursor operation, CompareAndSetOp change, EntryEncoder to) {
         if (change.getDelete()) {
             byte[] body = DeleteOp.newBuilder().setKey(change.getKey()).build().toByteArray();
-            EntryRule.replace(operation, LogOperationType.DELETE, body, to);
+            EntryRule.replace(operation, Opcode.DELETE, body, to);
         } else {
             byte[] body = PutOp.newBuilder()
                     .setKey(change.getKey())
                     .setValue(change.getValue())
                     .build()
                     .toByteArray();
-            EntryRule.replace(operation, LogOperationType.PUT, body, to);
+            EntryRule.replace(operation, Opcode.PUT, body, to);
         }
     }
 

@@ -6,6 +6,7 @@ import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.FinishOp;
 import io.ringkv.rpc.OperationType;
@@ -13,7 +14,6 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
 import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.testing.ForwardingClient;
 import java.time.Duration;
@@ -28,7 +28,7 @@ final class WrongCommits {
 
     /** The home takes a TXN for the transaction of whichever session and sequence number it arrives under. */
     static EntryRule withAnySession() {
-        return EntryRule.changing(LogOperationType.TXN, operation -> {
+        return EntryRule.changing(Opcode.TXN, operation -> {
             TxnOp.Builder txn = Protobuf.body(TxnOp.parser(), operation).toBuilder();
             txn.getIdBuilder().setSession(operation.session()).setSequence(operation.sequence());
             return txn;
@@ -38,14 +38,14 @@ final class WrongCommits {
     /** The home keeps no commit record, as if it logged FORGET right after the TXN. */
     static EntryRule withEarlyForget() {
         return EntryRule.changing(
-                LogOperationType.TXN,
+                Opcode.TXN,
                 operation ->
                         Protobuf.body(TxnOp.parser(), operation).toBuilder().clearParts());
     }
 
     /** COMMIT commits the part that the transaction has now, whichever PREPARE made it. */
     static EntryRule withAnyPrepareId(ShardReader reader) {
-        return EntryRule.changing(LogOperationType.COMMIT, operation -> {
+        return EntryRule.changing(Opcode.COMMIT, operation -> {
             FinishOp.Builder commit = Protobuf.body(FinishOp.parser(), operation).toBuilder();
             for (FinishOp.Part.Builder named : commit.getPartsBuilderList()) {
                 reader.summary().transactions().parts().stream()
@@ -58,7 +58,7 @@ final class WrongCommits {
 
     /** DECIDE answers "abort" without abandoning the sequence number, because it is given a session that does not exist. */
     static EntryRule withDecideAsRead(ShardReader reader) {
-        return EntryRule.changing(LogOperationType.DECIDE, operation -> {
+        return EntryRule.changing(Opcode.DECIDE, operation -> {
             DecideOp.Builder decide = Protobuf.body(DecideOp.parser(), operation).toBuilder();
             if (reader.summary().transactions().commits().stream()
                     .noneMatch(commit -> commit.getId().equals(decide.getId()))) {

@@ -6,11 +6,11 @@ import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.proto.ExpireKeysOp;
@@ -33,7 +33,7 @@ final class WrongExpiry {
     static EntryRule withoutDeadlineCheck() {
         return (place, to) -> {
             EntryRule.copy(place.operation(), to);
-            if (place.operation().type() != LogOperationType.EXPIRE_KEYS) {
+            if (place.operation().type() != Opcode.EXPIRE_KEYS) {
                 return;
             }
             // The operation is alone in its entry, so the following numbers are unused.
@@ -47,7 +47,7 @@ final class WrongExpiry {
                             .toByteArray();
                     sequence++;
                     to.addOpening(
-                            LogOperationType.DELETE,
+                            Opcode.DELETE,
                             CLIENT_ID,
                             CLIENT_ID,
                             Limits.SESSION_IDLE_MILLIS,

@@ -1,6 +1,7 @@
 package io.ringkv.lab.sabotage;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteOp;
@@ -13,7 +14,6 @@ import io.ringkv.server.engine.ScanPage;
 import io.ringkv.server.engine.ScanRange;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.StoredRecord;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.CommitRecord;
@@ -40,7 +40,7 @@ final class WrongIsolation {
     static EntryRule withUnlockedReads(ShardReader reader) {
         return (place, to) -> {
             OperationCursor operation = place.operation();
-            if (operation.type() == LogOperationType.PREPARE && operation.index() == 0) {
+            if (operation.type() == Opcode.PREPARE && operation.index() == 0) {
                 PrepareOp prepare = Protobuf.body(PrepareOp.parser(), operation);
                 List<TxnCheck> failing = prepare.getChecksList().stream()
                         .filter(check -> !holds(check, reader))
@@ -66,13 +66,13 @@ final class WrongIsolation {
     static EntryRule withWritesPastSharedLocks() {
         return (place, to) -> {
             OperationCursor operation = place.operation();
-            if (operation.type() == LogOperationType.PREPARE) {
+            if (operation.type() == Opcode.PREPARE) {
                 PrepareOp.Builder prepare = Protobuf.body(PrepareOp.parser(), operation).toBuilder();
                 prepare.getChecksBuilderList().stream()
                         .filter(check -> check.getConditionCase() == TxnCheck.ConditionCase.CONDITION_NOT_SET)
                         .forEach(check -> check.setKey(SHADOW.concat(check.getKey())));
                 EntryRule.rewrite(operation, prepare.addAllWrites(shadows(prepare.getWritesList())), to);
-            } else if (operation.type() == LogOperationType.TXN) {
+            } else if (operation.type() == Opcode.TXN) {
                 TxnOp txn = Protobuf.body(TxnOp.parser(), operation);
                 EntryRule.rewrite(operation, txn.toBuilder().addAllWrites(shadows(txn.getWritesList())), to);
             } else {

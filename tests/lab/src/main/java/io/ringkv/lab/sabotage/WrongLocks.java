@@ -1,6 +1,7 @@
 package io.ringkv.lab.sabotage;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
@@ -9,7 +10,6 @@ import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.log.OperationCursor;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.shard.EntryOutcome;
@@ -27,11 +27,11 @@ final class WrongLocks {
     static EntryRule withoutGuards() {
         return (place, to) -> {
             OperationCursor operation = place.operation();
-            if (operation.type() == LogOperationType.TXN) {
+            if (operation.type() == Opcode.TXN) {
                 TxnOp txn = Protobuf.body(TxnOp.parser(), operation);
                 EntryRule.rewrite(
                         operation, txn.toBuilder().clearChecks().addAllChecks(unguarded(txn.getChecksList())), to);
-            } else if (operation.type() == LogOperationType.PREPARE) {
+            } else if (operation.type() == Opcode.PREPARE) {
                 PrepareOp prepare = Protobuf.body(PrepareOp.parser(), operation);
                 EntryRule.rewrite(
                         operation,
@@ -72,7 +72,7 @@ final class WrongLocks {
         for (OperationOutcome real : entry.operations()) {
             boolean givesToken = operation.next()
                     && real.code() == ErrorCode.OK
-                    && operation.type() == LogOperationType.TXN
+                    && operation.type() == Opcode.TXN
                     && Protobuf.body(TxnOp.parser(), operation).getWritesList().stream()
                             .anyMatch(TxnWrite::hasLease);
             long version = real.number();

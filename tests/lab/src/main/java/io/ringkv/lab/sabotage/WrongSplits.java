@@ -6,6 +6,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.CreateReplica;
 import io.ringkv.rpc.FinishOp;
@@ -15,7 +16,6 @@ import io.ringkv.server.engine.ShardEngine;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.engine.SnapshotFile;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.query.QueryResult;
 import io.ringkv.server.query.SplitQueries;
@@ -39,14 +39,14 @@ final class WrongSplits {
     static EntryRule withoutDraining(ShardReader reader) {
         return (place, to) -> {
             EntryRule.copy(place.operation(), to);
-            if (place.operation().type() == LogOperationType.HOLD) {
+            if (place.operation().type() == Opcode.HOLD) {
                 FinishOp.Builder all = FinishOp.newBuilder();
                 reader.summary()
                         .transactions()
                         .parts()
                         .forEach(part -> all.addPartsBuilder().setId(part.id()));
                 byte[] body = all.build().toByteArray();
-                to.add(LogOperationType.ABORT, body, 0, body.length);
+                to.add(Opcode.ABORT, body, 0, body.length);
             }
         };
     }

@@ -2,8 +2,8 @@ package io.ringkv.server.replica.instruction;
 
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.HoldOp;
-import io.ringkv.server.log.LogOperationType;
 import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.ShardLogEntries;
@@ -40,21 +40,20 @@ public final class SplitAction implements InstructionAction {
         if (leader == null) {
             return SKIPPED;
         }
-        if (leader.meta().level() < LogOperationType.SPLIT_BEGIN.firstLevel()) {
+        if (leader.meta().level() < Opcode.SPLIT_BEGIN.firstLevel()) {
             throw new RefusedException(
                     "the shard is at feature level " + leader.meta().level());
         }
         leaders.accept(order);
         CompletableFuture<OperationOutcome> outcome;
         if (order.message().hasEndSplit()) {
-            outcome =
-                    propose(leader, LogOperationType.SPLIT_END, order.message().getEndSplit());
+            outcome = propose(leader, Opcode.SPLIT_END, order.message().getEndSplit());
         } else if (leader.meta().replicaEpoch() != order.epoch()
                 || leader.meta().currentOperation() != order.operation()
                 || leader.replica().reader().summary().control().hasSplit()) {
             return SKIPPED;
         } else {
-            outcome = propose(leader, LogOperationType.HOLD, HoldOp.getDefaultInstance())
+            outcome = propose(leader, Opcode.HOLD, HoldOp.getDefaultInstance())
                     .thenCompose(hold -> hold.code() == ErrorCode.OK
                             ? begin(leader, order, hold.revision())
                             : CompletableFuture.completedFuture(hold));
@@ -83,11 +82,11 @@ public final class SplitAction implements InstructionAction {
                 .setOperation(order.operation())
                 .setHold(hold)
                 .build();
-        return propose(leader, LogOperationType.SPLIT_BEGIN, begin);
+        return propose(leader, Opcode.SPLIT_BEGIN, begin);
     }
 
     private CompletableFuture<OperationOutcome> propose(
-            LocalLeaderLookup.Leader leader, LogOperationType type, MessageLite body) {
+            LocalLeaderLookup.Leader leader, Opcode type, MessageLite body) {
         HostedReplica replica = leader.replica();
         return replica.submit(entries.operation(leader.meta(), replica.shardTimeMillis(), type, body))
                 .thenApply(outcome -> outcome.operations().get(0))

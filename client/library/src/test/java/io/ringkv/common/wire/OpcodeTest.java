@@ -1,0 +1,46 @@
+package io.ringkv.common.wire;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.rpc.OperationType;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class OpcodeTest {
+    @Test
+    void everyTypeOfTheProtocolHasARowUnlessItIsReserved() {
+        Set<OperationType> without = EnumSet.allOf(OperationType.class);
+        Stream.of(Opcode.values()).map(Opcode::type).forEach(without::remove);
+
+        assertThat(without)
+                .containsExactlyInAnyOrder(
+                        OperationType.UNRECOGNIZED,
+                        OperationType.OPERATION_TYPE_UNSPECIFIED,
+                        OperationType.OPERATION_TYPE_MERGE_FREEZE,
+                        OperationType.OPERATION_TYPE_MERGE_ABSORB,
+                        OperationType.OPERATION_TYPE_VERIFY);
+    }
+
+    /** A server of that release would stop at an operation that was added to its level later. */
+    @Test
+    void releasedLevelsGetNoNewOperations() {
+        assertThat(numbersOfLevel(1)).containsExactly(1, 2, 3, 4, 5, 32, 33, 34, 64, 65, 66, 67, 68, 69, 70, 80);
+        assertThat(numbersOfLevel(2))
+                .containsExactly(
+                        6, 7, 8, 9, 35, 36, 37, 38, 71, 72, 75, 76, 77, 78, 81, 82, 83, 84, 85, 86, 87, 88, 89, 90, 91,
+                        92);
+        assertThat(Opcode.values()).allMatch(opcode -> opcode.firstLevel() <= FeatureLevel.HIGHEST);
+    }
+
+    private static List<Integer> numbersOfLevel(int level) {
+        return Stream.of(Opcode.values())
+                .filter(opcode -> opcode.firstLevel() == level)
+                .map(Opcode::number)
+                .sorted()
+                .toList();
+    }
+}
