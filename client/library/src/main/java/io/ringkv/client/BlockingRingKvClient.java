@@ -333,6 +333,11 @@ public final class BlockingRingKvClient implements AutoCloseable {
         return await(mayBlock().expiry(key, ReadOptions.defaults()), ErrorCode.UNAVAILABLE);
     }
 
+    /** See {@link RingKvClient#setExpiry}. */
+    public boolean setExpiry(Bytes key, WriteOptions options) {
+        return await(mayBlock().setExpiry(key, options), ErrorCode.OUTCOME_UNKNOWN);
+    }
+
     /** Waits for the lock with this name. */
     public DistributedLock lock(String name) {
         return lock(Bytes.ofText(name));

@@ -34,6 +34,26 @@ public final class BlockingTransaction {
         return BlockingRingKvClient.await(mayBlock().getStored(key), ErrorCode.UNAVAILABLE);
     }
 
+    /** Reads a key with its revisions, as changed by this transaction's own writes. */
+    public Optional<KeyValue> getEntry(Bytes key, boolean withValue) {
+        return BlockingRingKvClient.await(mayBlock().getEntry(key, withValue), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Adds to a counter, and returns the sum. The key keeps its TTL or lease. */
+    public long increment(Bytes key, long delta) {
+        return BlockingRingKvClient.await(mayBlock().increment(key, delta), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Throws VALUE_MISMATCH, REVISION_MISMATCH or KEY_EXISTS unless the key is as expected. */
+    public void check(Bytes key, Expectation expectation) {
+        BlockingRingKvClient.await(mayBlock().check(key, expectation), ErrorCode.UNAVAILABLE);
+    }
+
+    /** Sets the value of a key, and keeps its TTL or lease. */
+    public void putKeepingExpiry(Bytes key, Bytes value) {
+        transaction.putKeepingExpiry(key, value);
+    }
+
     /** Sets the value of a key, and removes its TTL or lease. */
     public void put(Bytes key, Bytes value) {
         transaction.put(key, value);

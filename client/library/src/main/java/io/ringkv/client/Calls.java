@@ -80,15 +80,18 @@ final class Calls implements ShardCalls {
 
     @Override
     public CompletableFuture<Reservation> reserve(ShardId shard, Duration timeout) {
-        return withMap(timeout, map -> core.reservations().reserve(shard, this, timeout));
+        return withMap(timeout, map -> core.reservations().reserve(shard, false, this, timeout));
     }
 
     @Override
     public CompletableFuture<Reply> call(Reservation reservation, TxnOp operation, Duration timeout) {
         Target home = new Target.Shard(new ShardId(reservation.id().getHome()));
-        Call<Reply> call = new Call<>(
-                ShardCalls.request(OperationType.OPERATION_TYPE_TXN, operation, home, timeout),
-                (reply, shard) -> reply);
+        return call(reservation, ShardCalls.request(OperationType.OPERATION_TYPE_TXN, operation, home, timeout));
+    }
+
+    /** Sends a TXN under a reserved sequence number. */
+    CompletableFuture<Reply> call(Reservation reservation, OperationRequest request) {
+        Call<Reply> call = new Call<>(request, (reply, shard) -> reply);
         core.loop().execute(() -> {
             reservation.bind(call, nanos());
             try {

@@ -247,6 +247,19 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
     }
 
     @Override
+    public CompletableFuture<Boolean> setExpiry(Bytes key, WriteOptions options) {
+        if (options.idempotencyKey().isPresent()) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "Changing an expiry takes no idempotency key");
+        }
+        return write(
+                OperationType.OPERATION_TYPE_SET_EXPIRY,
+                Operations.setExpiry(key, options.expiry().orElse(null)),
+                key,
+                new WriteOptions(options.timeout()),
+                (reply, shard) -> Replies.put(reply, shard).revision() != 0);
+    }
+
+    @Override
     public CompletableFuture<DistributedLock> lock(Bytes name, LockOptions options) {
         return new LockAcquisition(this, calls, name, options).start();
     }

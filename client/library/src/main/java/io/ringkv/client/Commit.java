@@ -1,8 +1,11 @@
 package io.ringkv.client;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
+import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -22,12 +25,10 @@ import io.ringkv.rpc.TxnPart;
 import io.ringkv.rpc.TxnWrite;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -45,10 +46,8 @@ final class Commit {
     /** The reserved sequence number holds back the home's session meanwhile, so this is shorter than a request. */
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(2);
 
-    /** Shared locks wait for exclusive ones this many times; the shards abort parts that are a second old. */
-    private static final int LOCK_TRIES = 100;
-
-    private static final long LOCK_PAUSE_MILLIS = 4;
+    /** A step may take longer by the time in which a link of 128 kbit/s carries the transaction. */
+    private static final long SLOW_BYTES_PER_MILLI = 16;
 
     /**
      * How an attempt ended that was either applied or certainly not.
@@ -73,6 +72,7 @@ final class Commit {
         final List<Integer> writeIndexes = new ArrayList<>();
         final List<Token> tokens = new ArrayList<>();
         long prepareId;
+        boolean isUnanswered;
 
         Piece(ShardId shard) {
             this.shard = shard;
@@ -83,23 +83,17 @@ final class Commit {
     private final Duration timeout;
     private final Piece home;
     private final List<Piece> others;
-    private final boolean locksOnly;
-
-    /** Completed by the first of {@link #decide} and {@link #abort}; the other then sends nothing. */
-    private final CompletableFuture<Boolean> ended = new CompletableFuture<>();
+    private final KeyClaim claim;
+    private final long bytes;
 
     private @Nullable Reservation reservation;
 
     private Commit(
-            Calls calls,
-            ShardMap map,
-            List<TxnCheck> checks,
-            List<TxnWrite> writes,
-            Duration timeout,
-            boolean locksOnly) {
+            Calls calls, ShardMap map, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout, KeyClaim claim) {
         this.calls = calls;
         this.timeout = timeout;
-        this.locksOnly = locksOnly;
+        this.claim = claim;
+        this.bytes = TxnMessages.bytesOf(checks, writes);
         Map<ShardId, Piece> pieces = new TreeMap<>();
         checks.forEach(check -> pieceOf(check.getKey(), map, pieces).checks.add(check));
         for (int i = 0; i < writes.size(); i++) {
@@ -107,13 +101,13 @@ final class Commit {
             piece.writes.add(writes.get(i));
             piece.writeIndexes.add(i);
         }
-        LimitChecks.checkTransaction(checks.size() + writes.size(), pieces.size(), TxnMessages.bytesOf(checks, writes));
+        LimitChecks.checkTransaction(checks.size() + writes.size(), pieces.size(), bytes);
         others = new ArrayList<>(pieces.values());
-        Piece first = others.stream()
+        home = others.stream()
                 .filter(piece -> !piece.writes.isEmpty())
                 .findFirst()
                 .orElse(others.get(0));
-        home = locksOnly ? new Piece(first.shard) : first;
+
         others.remove(home);
     }
 
@@ -126,17 +120,18 @@ final class Commit {
     }
 
     /** Commits. The future fails if the outcome is unknown, or if nothing could be sent. */
-    static CompletableFuture<Outcome> run(Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout) {
+    static CompletableFuture<Outcome> run(
+            Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout, KeyClaim claim) {
         List<Bytes> written = writes.stream()
                 .map(write -> Bytes.wrap(TxnMessages.keyOf(write.getItem()).toByteArray()))
                 .toList();
-        return calls.evicting(written, send(calls, checks, writes, timeout));
+        return calls.evicting(written, send(calls, checks, writes, timeout, claim));
     }
 
     private static CompletableFuture<Outcome> send(
-            Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout) {
+            Calls calls, List<TxnCheck> checks, List<TxnWrite> writes, Duration timeout, KeyClaim claim) {
         return calls.withMap(timeout, map -> {
-            Commit commit = new Commit(calls, map, checks, writes, timeout, false);
+            Commit commit = new Commit(calls, map, checks, writes, timeout, claim);
             return commit.others.isEmpty()
                     ? commit.onOneShard()
                     : commit.prepare()
@@ -144,31 +139,18 @@ final class Commit {
         });
     }
 
-    /**
-     * Takes shared locks on the keys; empty if that failed. End them with {@link #decide} or {@link #abort}. They also end
-     * by themselves, because a sequence number that stays reserved would block the client's writes to the home.
-     */
-    static CompletableFuture<Optional<Commit>> lock(Calls calls, Collection<Bytes> keys, Duration timeout) {
-        List<TxnCheck> checks = keys.stream()
-                .map(key -> TxnCheck.newBuilder().setKey(Operations.view(key)).build())
-                .toList();
-        return calls.withMap(timeout, map -> {
-            Commit commit = new Commit(calls, map, checks, List.of(), timeout, true);
-            return commit.prepare().thenApply(prepared -> {
-                if (prepared.failure != null) {
-                    return Optional.empty();
-                }
-                calls.core().track(commit.ended, STEP_TIMEOUT, () -> {
-                    var unused = commit.abort();
-                });
-                return Optional.of(commit);
-            });
-        });
+    /** How long a slow link needs for this many bytes. */
+    static long transferMillis(long bytes) {
+        return bytes / SLOW_BYTES_PER_MILLI;
+    }
+
+    private OperationRequest request(OperationType type, MessageLite body, Target target, Duration limit) {
+        return ShardCalls.request(type, body, target, limit).inTransaction(claim.id(), timeout.toMillis());
     }
 
     private CompletableFuture<Outcome> onOneShard() {
         Target target = new Target.Keys(home.tokens.get(0), home.tokens.subList(1, home.tokens.size()));
-        return calls.call(OperationType.OPERATION_TYPE_TXN, txn().build(), target, timeout)
+        return calls.call(request(OperationType.OPERATION_TYPE_TXN, txn().build(), target, timeout))
                 .handle(this::decided);
     }
 
@@ -181,11 +163,12 @@ final class Commit {
         return calls.core()
                 .reservations()
                 .awaitChildren(others.stream().map(piece -> piece.shard).toList(), calls, stepTimeout())
-                .thenCompose(born -> calls.reserve(home.shard, stepTimeout()))
+                .thenCompose(
+                        born -> calls.core().reservations().reserve(home.shard, claim.id() != 0, calls, stepTimeout()))
                 .thenCompose(reserved -> {
                     reservation = reserved;
                     return Calls.all(others.stream()
-                            .map(piece -> prepare(piece, reserved, LOCK_TRIES))
+                            .map(piece -> prepare(piece, reserved))
                             .toList());
                 })
                 .exceptionally(failure -> List.of(refused(home, failure)))
@@ -196,37 +179,36 @@ final class Commit {
                         .orElseGet(() -> Calls.done(outcomes.get(0))));
     }
 
-    private CompletableFuture<Outcome> prepare(Piece piece, Reservation reserved, int tries) {
+    private CompletableFuture<Outcome> prepare(Piece piece, Reservation reserved) {
         PrepareOp operation = PrepareOp.newBuilder()
                 .addAllChecks(piece.checks)
                 .addAllWrites(piece.writes)
                 .setId(reserved.id())
                 .setFloor(reserved.floor())
                 .build();
-        return calls.call(OperationType.OPERATION_TYPE_PREPARE, operation, new Target.Shard(piece.shard), stepTimeout())
-                .handle((reply, failure) -> failure == null ? answered(piece, reply) : refused(piece, failure))
-                .thenCompose(outcome -> {
-                    if (outcome.failure == null) {
-                        piece.prepareId = outcome.revision;
-                    } else if (locksOnly && tries > 1 && outcome.failure.code() == ErrorCode.TXN_CONFLICT) {
-                        // Waiting with shared locks cannot deadlock, because writers never wait.
-                        return calls.pause(LOCK_PAUSE_MILLIS).thenCompose(over -> prepare(piece, reserved, tries - 1));
-                    }
-                    return Calls.done(outcome);
+        return calls.call(request(
+                        OperationType.OPERATION_TYPE_PREPARE, operation, new Target.Shard(piece.shard), stepTimeout()))
+                .handle((reply, failure) -> {
+                    Outcome outcome = failure == null ? answered(piece, reply) : refused(piece, failure);
+                    piece.prepareId = outcome.revision;
+                    piece.isUnanswered = failure != null && Calls.isTransient(failure);
+                    return outcome;
                 });
     }
 
     /** Sends the TXN for the prepared parts, and then tells them the decision. */
-    CompletableFuture<Outcome> decide() {
-        if (!ended.complete(true)) {
-            return Calls.done(
-                    refused(home, new RingKvException(ErrorCode.TXN_CONFLICT, "The transaction's locks have expired")));
-        }
+    private CompletableFuture<Outcome> decide() {
         Reservation reserved = Objects.requireNonNull(reservation);
         TxnOp.Builder operation = txn().setId(reserved.id());
         others.forEach(piece -> operation.addParts(
                 TxnPart.newBuilder().setShard(piece.shard.value()).setPrepareId(piece.prepareId)));
-        return calls.call(reserved, operation.build(), timeout)
+        return calls.call(
+                        reserved,
+                        request(
+                                OperationType.OPERATION_TYPE_TXN,
+                                operation.build(),
+                                new Target.Shard(home.shard),
+                                timeout))
                 .handle(this::decided)
                 .thenCompose(outcome -> {
                     if (outcome.failure != null) {
@@ -239,26 +221,30 @@ final class Commit {
                 });
     }
 
-    /** Aborts a transaction whose TXN has not been sent. Any thread. */
-    CompletableFuture<?> abort() {
+    /** Aborts a transaction whose TXN has not been sent. */
+    private CompletableFuture<?> abort() {
         Reservation reserved = reservation;
-        if (reserved == null || !ended.complete(true)) {
+        if (reserved == null) {
             return Calls.done(true);
         }
         calls.core().runIfOpen(reserved::release);
         return finish(OperationType.OPERATION_TYPE_ABORT, reserved);
     }
 
-    /** Tells the shards that are known to have a part. Any other part is resolved by its shard. Never fails. */
+    /** Tells the shards that may have a part, and waits for those that are known to have one. Never fails. */
     private CompletableFuture<?> finish(OperationType type, Reservation reserved) {
         List<CompletableFuture<Reply>> sent = new ArrayList<>();
         for (Piece piece : others) {
-            if (piece.prepareId != 0) {
+            if (piece.prepareId != 0 || piece.isUnanswered) {
                 FinishOp operation = FinishOp.newBuilder()
                         .addParts(
                                 FinishOp.Part.newBuilder().setId(reserved.id()).setPrepareId(piece.prepareId))
                         .build();
-                sent.add(calls.call(type, operation, new Target.Shard(piece.shard), stepTimeout()));
+                CompletableFuture<Reply> reply =
+                        calls.call(type, operation, new Target.Shard(piece.shard), stepTimeout());
+                if (!piece.isUnanswered) {
+                    sent.add(reply);
+                }
             }
         }
         return Calls.all(sent).handle((replies, failure) -> true);
@@ -274,7 +260,8 @@ final class Commit {
         return refused(home, failure);
     }
 
-    private static Outcome answered(Piece piece, Reply reply) {
+    private Outcome answered(Piece piece, Reply reply) {
+        claim.ended(piece.shard);
         if (reply.getCode() == 0) {
             return new Outcome(piece.shard, reply.getRevision(), null, 0);
         }
@@ -295,6 +282,7 @@ final class Commit {
     }
 
     private Duration stepTimeout() {
-        return timeout.compareTo(STEP_TIMEOUT) < 0 ? timeout : STEP_TIMEOUT;
+        Duration step = STEP_TIMEOUT.plusMillis(transferMillis(bytes));
+        return timeout.compareTo(step) < 0 ? timeout : step;
     }
 }

@@ -33,7 +33,7 @@ public sealed interface Expiry {
     /**
      * When a lease has ended.
      *
-     * @param lease the lease; if it has ended already, the key is deleted within about a second
+     * @param lease the lease; if it has ended already, the write fails with LEASE_ENDED
      */
     record Leased(LeaseId lease) implements Expiry {
         /** The lease may not be null. */

@@ -56,6 +56,7 @@ final class MultiGet {
     private final Map<Bytes, KeyValue> found = new HashMap<>();
     private final List<ReadFreshness> freshness = new ArrayList<>();
     private int parts;
+    private long claim;
     /** Why keys are waiting to be regrouped; null if none are. */
     private @Nullable RingKvException waitsFor;
 
@@ -73,6 +74,12 @@ final class MultiGet {
         this.keys = new LinkedHashSet<>(keys);
         this.options = options;
         this.deadline = Deadline.after(core.loop().clock(), options.timeout());
+    }
+
+    /** Lets the leader delay the read until this claim is granted. */
+    MultiGet after(long claimId) {
+        claim = claimId;
+        return this;
     }
 
     CompletableFuture<MultiGetResult> start() {
@@ -152,7 +159,9 @@ final class MultiGet {
                 new Target.Shard(shard),
                 Operations.toMessage(options.consistency()),
                 part.size() > SMALL_KEYS,
-                Duration.ofMillis(remainingMillis));
+                Duration.ofMillis(remainingMillis),
+                claim,
+                0);
         parts++;
         try {
             core.submit(new Part(request, shard, part));

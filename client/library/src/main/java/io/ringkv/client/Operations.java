@@ -21,10 +21,12 @@ import io.ringkv.rpc.MultiGetOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.ScanOp;
+import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
 import java.util.Collection;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Validates arguments and encodes them as protocol operations, once per request. */
 final class Operations {
@@ -82,6 +84,17 @@ final class Operations {
                 .setDelta(delta)
                 .build()
                 .toByteString();
+    }
+
+    static ByteString setExpiry(Bytes key, @Nullable Expiry expiry) {
+        LimitChecks.checkKeyLength(key.size());
+        SetExpiryOp.Builder operation = SetExpiryOp.newBuilder().setKey(view(key));
+        if (expiry instanceof Expiry.Leased leased) {
+            operation.setLease(leased.lease().toBytes());
+        } else if (expiry instanceof Expiry.Ttl after) {
+            operation.setTtlMillis(after.ttl().toMillis());
+        }
+        return operation.build().toByteString();
     }
 
     static ByteString batch(Batch batch) {

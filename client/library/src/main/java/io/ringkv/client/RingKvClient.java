@@ -345,6 +345,14 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
+     * Gives a key the TTL or lease of the options, or removes the one it has if they name none. The value stays. Returns false if the
+     * key does not exist, or has no expiry to remove. Needs feature level 3, and takes no idempotency key.
+     */
+    default CompletableFuture<Boolean> setExpiry(Bytes key, WriteOptions options) {
+        return unwrap().setExpiry(key, options);
+    }
+
+    /**
      * Acquires the lock with this name, which is a key. Waiters are not served in order. Fails with KEY_EXISTS, up to a
      * second after the options' limit for waiting has passed. Cancelling the future stops the wait.
      */

@@ -4,6 +4,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.LimitChecks;
+import io.ringkv.common.text.Counters;
+import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.DeleteOp;
 import io.ringkv.rpc.Reply;
@@ -23,6 +25,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and writes on any shards that take effect together, at one instant, or not at all. Transactions are strictly
@@ -63,10 +67,22 @@ public final class Transaction {
     private final Map<Bytes, Read> reads = new LinkedHashMap<>();
     private final Map<Bytes, TxnWrite> writes = new LinkedHashMap<>();
     private final Set<FencingToken> guards = new LinkedHashSet<>();
+    private final KeyClaim claim;
+    private final boolean claimsHotKey;
+    private @Nullable Bytes hotKey;
+    private volatile long revision;
     private int replies;
     private boolean ended;
 
+    /** A transaction that its caller may abandon, and that therefore claims nothing. */
     Transaction(Calls calls, Duration timeout) {
+        this(calls, timeout, new KeyClaim(calls), false);
+    }
+
+    /** @param claimsHotKey whether a first read of a key that is known to be contended waits for its turn */
+    Transaction(Calls calls, Duration timeout, KeyClaim claim, boolean claimsHotKey) {
+        this.claim = claim;
+        this.claimsHotKey = claimsHotKey;
         this.calls = calls;
         this.timeout = timeout;
     }
@@ -94,18 +110,81 @@ public final class Transaction {
                 .thenApply(fetched -> {
                     Map<Bytes, Bytes> values = new LinkedHashMap<>();
                     for (Bytes key : wanted) {
-                        TxnWrite write = own.get(key);
-                        if (write == null) {
-                            entryOf(key).ifPresent(entry -> values.put(key, entry.value()));
-                        } else if (write.getItem().hasPut()) {
-                            values.put(
-                                    key,
-                                    Bytes.wrap(
-                                            write.getItem().getPut().getValue().toByteArray()));
-                        }
+                        current(key, own.get(key)).ifPresent(entry -> values.put(key, entry.value()));
                     }
                     return Collections.unmodifiableMap(values);
                 });
+    }
+
+    /**
+     * Reads a key with its revisions, as changed by this transaction's own writes. A key that it has written has the revisions and the version 0.
+     *
+     * @param withValue false if the value is not needed, and may be left out
+     */
+    public CompletableFuture<Optional<KeyValue>> getEntry(Bytes key, boolean withValue) {
+        return readThen(key, withValue, Function.identity());
+    }
+
+    /**
+     * Adds to a counter, as changed by this transaction's own writes, and returns the sum. The key keeps its TTL or lease. Fails with
+     * NOT_A_COUNTER or COUNTER_OVERFLOW, and then writes nothing.
+     */
+    public CompletableFuture<Long> increment(Bytes key, long delta) {
+        return readThen(key, true, entry -> {
+            Bytes text = entry.map(KeyValue::value).orElse(Bytes.utf8("0"));
+            Long counter = Counters.parse(text.array(), 0, text.size());
+            if (counter == null) {
+                throw failure(ErrorCode.NOT_A_COUNTER, key, "does not hold a counter");
+            }
+            if (Counters.overflows(counter, delta)) {
+                throw failure(ErrorCode.COUNTER_OVERFLOW, key, "would leave the range of 64 bits");
+            }
+            putKeepingExpiry(key, Bytes.utf8(Long.toString(counter + delta)));
+            return counter + delta;
+        });
+    }
+
+    /**
+     * Checks a key, as changed by this transaction's own writes. Fails with VALUE_MISMATCH, REVISION_MISMATCH or KEY_EXISTS. Like any
+     * read, the answer still holds if the transaction commits.
+     */
+    public CompletableFuture<Void> check(Bytes key, Expectation expectation) {
+        return getEntry(key, expectation instanceof Expectation.HasValue).thenAccept(entry -> {
+            if (expectation instanceof Expectation.HasValue expected) {
+                if (!entry.map(KeyValue::value).equals(Optional.of(expected.value()))) {
+                    throw failure(ErrorCode.VALUE_MISMATCH, key, "does not have the expected value");
+                }
+            } else if (expectation instanceof Expectation.HasRevision expected) {
+                if (entry.map(KeyValue::modRevision).orElse(0L) != expected.modRevision()) {
+                    throw failure(ErrorCode.REVISION_MISMATCH, key, "does not have the expected revision");
+                }
+            } else if (entry.isPresent()) {
+                throw failure(ErrorCode.KEY_EXISTS, key, "exists");
+            }
+        });
+    }
+
+    private static RingKvException failure(ErrorCode code, Bytes key, String problem) {
+        return new RingKvException(code, "The key " + key + " " + problem);
+    }
+
+    /** Reads a key unless this transaction has written it. No other write of the transaction falls between the read and the step. */
+    private <T> CompletableFuture<T> readThen(Bytes key, boolean withValue, Function<Optional<KeyValue>, T> step) {
+        return fetch(ownWrites(List.of(key)).isEmpty() ? List.of(key) : List.of(), !withValue, Long.MAX_VALUE)
+                .thenApply(fetched -> {
+                    synchronized (this) {
+                        return step.apply(current(key, writes.get(key)));
+                    }
+                });
+    }
+
+    private Optional<KeyValue> current(Bytes key, @Nullable TxnWrite own) {
+        return own == null
+                ? entryOf(key)
+                : Optional.of(own.getItem())
+                        .filter(BatchItem::hasPut)
+                        .map(item -> new KeyValue(
+                                key, Bytes.wrap(item.getPut().getValue().toByteArray()), 0, 0, 0));
     }
 
     /** Reads a key with its revisions as it is stored, without this transaction's own writes. */
@@ -189,7 +268,7 @@ public final class Transaction {
      * is committing one of its keys. After any failure outside the families OUTCOME_UNKNOWN and INTERNAL, nothing was written.
      */
     public CompletableFuture<Void> commit() {
-        return attempt().thenAccept(outcome -> {
+        return attempt(false).thenAccept(outcome -> {
             RingKvException failure = outcome.failure();
             if (failure != null) {
                 throw failure;
@@ -197,7 +276,15 @@ public final class Transaction {
         });
     }
 
-    CompletableFuture<Commit.Outcome> attempt() {
+    /**
+     * After the commit, the revision of its writes; 0 if it changed nothing. If they are on several shards, it is that of the lowest.
+     */
+    public long revision() {
+        return revision;
+    }
+
+    /** @param mayLog as for {@link #validate} */
+    CompletableFuture<Commit.Outcome> attempt(boolean mayLog) {
         List<TxnCheck> checks = new ArrayList<>();
         List<TxnWrite> buffered;
         synchronized (this) {
@@ -205,14 +292,16 @@ public final class Transaction {
             ended = true;
             // Guards come first, so that a lost lock is not reported as a conflict.
             guards.forEach(token -> checks.add(check(token)));
-            reads.forEach((key, read) ->
-                    checks.add(check(key).setModRevision(read.modRevision()).build()));
+            checks.addAll(readChecks());
             buffered = List.copyOf(writes.values());
         }
         if (!isReadOnly()) {
-            return Commit.run(calls, checks, buffered, timeout);
+            return Commit.run(calls, checks, buffered, timeout, claim).thenApply(outcome -> {
+                revision = outcome.revision();
+                return outcome;
+            });
         }
-        return validate()
+        return validate(mayLog)
                 .thenApply(valid -> new Commit.Outcome(
                         new ShardId(1),
                         0,
@@ -223,8 +312,29 @@ public final class Transaction {
                         0));
     }
 
-    /** Whether all reads held at one instant: between the last of them and this second round of reads. */
-    CompletableFuture<Boolean> validate() {
+    private synchronized List<TxnCheck> readChecks() {
+        return reads.entrySet().stream()
+                .map(read -> check(read.getKey())
+                        .setModRevision(read.getValue().modRevision())
+                        .build())
+                .toList();
+    }
+
+    /**
+     * Whether all reads held at one instant.
+     *
+     * @param mayLog whether to check them by a commit if a second round of reads cannot confirm them. It cannot confirm an absent key while its shard deletes others
+     */
+    CompletableFuture<Boolean> validate(boolean mayLog) {
+        return readAgain()
+                .thenCompose(valid -> valid || !mayLog
+                        ? Calls.done(valid)
+                        : Commit.run(calls, readChecks(), List.of(), timeout, claim)
+                                .handle((outcome, unknown) -> unknown == null && outcome.failure() == null));
+    }
+
+    /** Whether all reads held between the last of them and this second round of reads. */
+    private CompletableFuture<Boolean> readAgain() {
         Map<Bytes, Read> first;
         synchronized (this) {
             if (replies <= 1) {
@@ -248,12 +358,45 @@ public final class Transaction {
                 .thenApply(result -> valid.get());
     }
 
-    synchronized boolean isReadOnly() {
+    private synchronized boolean isReadOnly() {
         return writes.isEmpty() && guards.isEmpty();
     }
 
-    synchronized Set<Bytes> keysRead() {
-        return Set.copyOf(reads.keySet());
+    /** Returns all keys that it has used, with true for those that it has written. */
+    synchronized Map<Bytes, Boolean> keys() {
+        Map<Bytes, Boolean> keys = new HashMap<>();
+        guards.forEach(token -> keys.put(token.lock(), false));
+        reads.keySet().forEach(key -> keys.put(key, false));
+        writes.keySet().forEach(key -> keys.put(key, true));
+        return keys;
+    }
+
+    synchronized long writtenBytes() {
+        return TxnMessages.bytesOf(List.of(), List.copyOf(writes.values()));
+    }
+
+    /** Tells later transactions whether claiming a key with the first read is worthwhile. */
+    synchronized void noteContention(boolean conflicted) {
+        List<Bytes> modified =
+                reads.keySet().stream().filter(writes::containsKey).toList();
+        if (hotKey != null && !modified.equals(List.of(hotKey))) {
+            calls.core().hotKeys().remove(hotKey);
+        } else if (conflicted && modified.size() == 1) {
+            calls.core().hotKeys().add(modified.get(0), calls.nanos());
+        }
+    }
+
+    private synchronized CompletableFuture<Boolean> claimIfHot(List<Bytes> keys) {
+        Bytes key = keys.get(0);
+        if (!claimsHotKey
+                || claim.id() != 0
+                || replies > 0
+                || keys.size() > 1
+                || !calls.core().hotKeys().contains(key, calls.nanos())) {
+            return Calls.done(false);
+        }
+        hotKey = key;
+        return claim.acquire(Map.of(key, true), KeyClaim.HOLD_MILLIS, timeout);
     }
 
     private CompletableFuture<?> fetch(List<Bytes> keys) {
@@ -273,19 +416,27 @@ public final class Transaction {
         if (missing.isEmpty()) {
             return Calls.done(true);
         }
+        CompletableFuture<Boolean> claimed = claimIfHot(missing);
         return multiGet(missing, revisionsOnly, (part, found, reply) -> {
-            if (found.values().stream().mapToLong(entry -> entry.value().size()).sum() > valueBytesMax) {
-                throw new RingKvException(
-                        ErrorCode.FRAME_TOO_LARGE, "The values that are read exceed " + valueBytesMax + " bytes");
-            }
-            fetched(part, found, reply, revisionsOnly);
-        });
+                    if (found.values().stream()
+                                    .mapToLong(entry -> entry.value().size())
+                                    .sum()
+                            > valueBytesMax) {
+                        throw new RingKvException(
+                                ErrorCode.FRAME_TOO_LARGE,
+                                "The values that are read exceed " + valueBytesMax + " bytes");
+                    }
+                    fetched(part, found, reply, revisionsOnly);
+                })
+                .thenCompose(read -> claimed);
     }
 
     private CompletableFuture<MultiGetResult> multiGet(
             List<Bytes> keys, boolean revisionsOnly, MultiGet.Listener listener) {
         ReadOptions options = ReadOptions.defaults().withTimeout(timeout).withMetadataOnly(revisionsOnly);
-        return new MultiGet(calls.core(), keys, options, listener).start();
+        return new MultiGet(calls.core(), keys, options, listener)
+                .after(claim.id())
+                .start();
     }
 
     private synchronized void fetched(

@@ -3,28 +3,38 @@ package io.ringkv.client;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.Backoff;
+import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnWrite;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a transaction until it commits. Each attempt runs the caller's function again, because resending its writes would
  * lose updates. An attempt with an unknown outcome is never repeated. One step at a time, on any thread.
+ *
+ * <p>The first attempt is optimistic. After a conflict, the next one waits for its turn at all keys that the attempts have used.
  */
 final class TransactionRetries {
-    /** After this many conflicts, a read-only transaction locks its keys before it reads them. */
-    private static final int OPTIMISTIC_ATTEMPTS = 3;
+    /** After this many conflicts, a read-only transaction may check its reads through the logs. */
+    private static final int UNLOGGED_ATTEMPTS = 3;
+
+    /** However slow a transaction is, the writes that wait for its claim should not time out. */
+    private static final long SLOW_HOLD_MILLIS_MAX = 3_000;
 
     private static final long BACKOFF_MAX_MILLIS = 200;
-    private static final int DOUBLINGS_MAX = 7;
 
     /** How one run of the function ended. */
     private record Run<T>(T result, @Nullable Throwable failure) {}
@@ -33,8 +43,9 @@ final class TransactionRetries {
     private final Duration timeout;
     private final long startedNanos;
     private int attempts;
-    private Set<Bytes> lockedKeys = Set.of();
-    private @Nullable Commit locks;
+    private final Map<Bytes, Boolean> usedKeys = new HashMap<>();
+    private KeyClaim claim;
+    private long expectedMillis;
 
     TransactionRetries(Calls calls, WriteOptions options) {
         if (options.idempotencyKey().isPresent() || options.expiry().isPresent()) {
@@ -43,12 +54,13 @@ final class TransactionRetries {
         }
         calls.core().checkOpen();
         this.calls = calls;
+        this.claim = new KeyClaim(calls);
         this.timeout = options.timeout();
         this.startedNanos = calls.nanos();
     }
 
     <T> CompletableFuture<T> run(Function<Transaction, ? extends CompletionStage<T>> function) {
-        Transaction transaction = new Transaction(calls, timeout);
+        Transaction transaction = new Transaction(calls, timeout, claim, attempts == 0);
         return Calls.done(transaction)
                 .thenCompose(function)
                 .handle(Run<T>::new)
@@ -62,7 +74,7 @@ final class TransactionRetries {
 
     <T extends @Nullable Object> T runBlocking(Function<BlockingTransaction, T> function) {
         while (true) {
-            Transaction transaction = new Transaction(calls, timeout);
+            Transaction transaction = new Transaction(calls, timeout, claim, attempts == 0);
             T result;
             try {
                 result = function.apply(transaction.blocking());
@@ -80,88 +92,109 @@ final class TransactionRetries {
 
     /** Applies a batch, whose conditions the shards evaluate under their locks. */
     CompletableFuture<BatchResult> run(List<TxnCheck> guards, List<TxnWrite> writes) {
-        return Commit.run(calls, guards, writes, timeout).thenCompose(outcome -> {
-            RingKvException failure = outcome.failure();
-            if (failure == null) {
-                return Calls.done(new BatchResult(
-                        outcome.shard(), true, outcome.revision(), Optional.empty(), OptionalInt.empty()));
-            }
-            if (failure.family() == ErrorFamily.CONDITION_FAILED
-                    && failure.code() != ErrorCode.LOCK_LOST
-                    && !outcome.isRetryable()) {
-                return Calls.done(new BatchResult(
-                        outcome.shard(), false, 0, Optional.of(failure.code()), OptionalInt.of(outcome.failedIndex())));
-            }
-            return backOff(failure, outcome.isRetryable()).thenCompose(over -> run(guards, writes));
-        });
+        return releasing(() -> Commit.run(calls, guards, writes, timeout, claim))
+                .thenCompose(outcome -> {
+                    RingKvException failure = outcome.failure();
+                    if (failure == null) {
+                        return Calls.done(new BatchResult(
+                                outcome.shard(), true, outcome.revision(), Optional.empty(), OptionalInt.empty()));
+                    }
+                    if (failure.family() == ErrorFamily.CONDITION_FAILED
+                            && failure.code() != ErrorCode.LOCK_LOST
+                            && !outcome.isRetryable()) {
+                        return Calls.done(new BatchResult(
+                                outcome.shard(),
+                                false,
+                                0,
+                                Optional.of(failure.code()),
+                                OptionalInt.of(outcome.failedIndex())));
+                    }
+                    Map<Bytes, Boolean> keys = new HashMap<>();
+                    guards.forEach(guard -> keys.put(Bytes.wrap(guard.getKey().toByteArray()), false));
+                    writes.forEach(write -> keys.put(
+                            Bytes.wrap(TxnMessages.keyOf(write.getItem()).toByteArray()), true));
+                    return prepareRetry(failure, outcome.isRetryable(), keys, TxnMessages.bytesOf(guards, writes))
+                            .thenCompose(ready -> run(guards, writes));
+                });
     }
 
     /** Completes with true if the transaction has committed, and with false when the next attempt may begin. */
     private CompletableFuture<Boolean> commit(Transaction transaction) {
-        Commit held = locks;
-        boolean isCovered = transaction.isReadOnly() && lockedKeys.containsAll(transaction.keysRead());
-        locks = null;
-        CompletableFuture<Commit.Outcome> attempt = held == null
-                ? transaction.attempt()
-                : isCovered ? confirm(held, transaction) : held.abort().thenCompose(unlocked -> transaction.attempt());
-        return attempt.thenCompose(outcome -> {
-            RingKvException failure = outcome.failure();
-            return failure == null
-                    ? Calls.done(true)
-                    : backOff(failure, outcome.isRetryable())
-                            .thenCompose(over -> lockIfDue(transaction))
-                            .thenApply(ready -> false);
-        });
-    }
-
-    /** A slow function always outlasts its locks, but its reads may still be valid. */
-    private static CompletableFuture<Commit.Outcome> confirm(Commit held, Transaction transaction) {
-        return held.decide()
-                .thenCompose(outcome -> outcome.failure() == null ? Calls.done(outcome) : transaction.attempt());
+        return releasing(() -> transaction.attempt(attempts >= UNLOGGED_ATTEMPTS))
+                .thenCompose(outcome -> {
+                    RingKvException failure = outcome.failure();
+                    transaction.noteContention(failure != null && failure.code() == ErrorCode.TXN_CONFLICT);
+                    return failure == null
+                            ? Calls.done(true)
+                            : prepareRetry(
+                                            failure,
+                                            outcome.isRetryable(),
+                                            transaction.keys(),
+                                            transaction.writtenBytes())
+                                    .thenApply(ready -> false);
+                });
     }
 
     /** Whether to run the function again after it failed: inconsistent reads may have made it fail. */
     private CompletableFuture<Boolean> retriesAfter(Transaction transaction, Throwable failure) {
-        Commit held = locks;
-        locks = null;
-        CompletableFuture<Boolean> valid = Calls.isTransient(failure) ? Calls.done(true) : transaction.validate();
-        return valid.whenComplete((consistent, unreadable) -> {
-                    if (held != null) {
-                        var unused = held.abort();
-                    }
-                })
+        return releasing(() -> Calls.isTransient(failure)
+                        ? Calls.done(true)
+                        : transaction.validate(attempts >= UNLOGGED_ATTEMPTS))
                 .thenCompose(consistent -> consistent
                         ? Calls.done(false)
-                        : backOff(
-                                new RingKvException(
-                                        ErrorCode.TXN_CONFLICT, "A key changed while the transaction was reading"),
-                                true));
+                        : prepareRetry(
+                                        new RingKvException(
+                                                ErrorCode.TXN_CONFLICT,
+                                                "A key changed while the transaction was reading"),
+                                        true,
+                                        transaction.keys(),
+                                        0)
+                                .thenApply(ready -> true));
     }
 
-    private CompletableFuture<Boolean> backOff(RingKvException failure, boolean retryable) {
-        attempts++;
+    /** Runs the last step of an attempt, and then releases its claim. */
+    private <T> CompletableFuture<T> releasing(Supplier<CompletableFuture<T>> step) {
+        KeyClaim held = claim;
+        return Calls.done(step).thenCompose(Supplier::get).whenComplete((result, failure) -> held.release());
+    }
+
+    /** Completes when the next attempt may begin, or fails if there is to be none. */
+    private CompletableFuture<?> prepareRetry(
+            RingKvException failure, boolean retryable, Map<Bytes, Boolean> keys, long bytes) {
         if (!retryable) {
             throw failure;
         }
-        if (calls.nanos() - startedNanos >= timeout.toNanos()) {
-            throw failure.code() != ErrorCode.TXN_CONFLICT
-                    ? failure
-                    : RingKvException.builder(ErrorCode.TXN_CONFLICT)
-                            .sentence("All " + attempts + " attempts within " + timeout.toMillis()
-                                    + " ms conflicted with other clients")
-                            .advice("Use a longer timeout, or let fewer clients change these keys at the same time")
-                            .build();
+        if (++attempts == 1) {
+            expectedMillis =
+                    2 * TimeUnit.NANOSECONDS.toMillis(calls.nanos() - startedNanos) + Commit.transferMillis(bytes);
         }
-        return calls.pause(Math.min(BACKOFF_MAX_MILLIS, 2L << Math.min(attempts, DOUBLINGS_MAX)));
+        if (usedKeys.size() + keys.size() > Limits.MAX_TXN_OPERATIONS) {
+            usedKeys.keySet().retainAll(keys.keySet());
+        }
+        keys.forEach((key, written) -> usedKeys.merge(key, written, Boolean::logicalOr));
+        claim = new KeyClaim(calls);
+        // A claim rules out most conflicts. The others come from outages, splits and older servers, and need time to
+        // pass.
+        boolean pauses = attempts > UNLOGGED_ATTEMPTS || failure.code() != ErrorCode.TXN_CONFLICT;
+        long holdMillis = Math.min(SLOW_HOLD_MILLIS_MAX, attempts * KeyClaim.HOLD_MILLIS + expectedMillis);
+        return (pauses ? calls.pause(Backoff.delay(2, BACKOFF_MAX_MILLIS, attempts)) : Calls.done(true))
+                .thenCompose(over -> claim.acquire(usedKeys, holdMillis, timeLeft(failure)))
+                .thenApply(claimed -> timeLeft(failure));
     }
 
-    private CompletableFuture<?> lockIfDue(Transaction failed) {
-        if (attempts < OPTIMISTIC_ATTEMPTS
-                || !failed.isReadOnly()
-                || failed.keysRead().isEmpty()) {
-            return Calls.done(true);
+    /** Returns the rest of the timeout, or gives up with the last failure. */
+    private Duration timeLeft(RingKvException failure) {
+        Duration left = timeout.minusNanos(calls.nanos() - startedNanos);
+        if (left.toMillis() > 0) {
+            return left;
         }
-        lockedKeys = failed.keysRead();
-        return Commit.lock(calls, lockedKeys, timeout).thenAccept(taken -> locks = taken.orElse(null));
+        claim.release();
+        throw failure.code() != ErrorCode.TXN_CONFLICT
+                ? failure
+                : RingKvException.builder(ErrorCode.TXN_CONFLICT)
+                        .sentence("All " + attempts + " attempts within " + timeout.toMillis()
+                                + " ms conflicted with other clients")
+                        .advice("Use a longer timeout, or let fewer clients change these keys at the same time")
+                        .build();
     }
 }

@@ -191,7 +191,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
                 : FileChannel.open(file, options);
     }
 
-    Policy policy() {
+    public Policy policy() {
         return policy;
     }
 

@@ -17,13 +17,10 @@ import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.Entry;
-import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -103,12 +100,6 @@ final class InterruptedCallsTest {
         return ((WatchEvent.Put) event).entry().modRevision();
     }
 
-    private List<Request> sent(OperationType type) {
-        return fake.server(1).requests().stream()
-                .filter(request -> request.getType() == type)
-                .toList();
-    }
-
     @Test
     void theEventsOfACancelledBatchComeWithTheNext() {
         try (Watch watch = watch()) {
@@ -170,27 +161,7 @@ final class InterruptedCallsTest {
     }
 
     @Test
-    void sharedLocksThatNobodyEndsGiveUpTheirSequenceNumber() {
-        List<Commit> locks = new ArrayList<>();
-        Await.until(
-                "the locks",
-                () -> Commit.lock(calls, List.of(KEY), PATIENT)
-                        .join()
-                        .map(locks::add)
-                        .isPresent());
-        Await.until("their end", () -> !sent(OperationType.OPERATION_TYPE_ABORT).isEmpty());
-        fake.server(1).resetCounts();
-
-        client.put(KEY, KEY, WRITE).join();
-
-        Request put = sent(OperationType.OPERATION_TYPE_PUT).get(0);
-        assertThat(put.getFloor()).isEqualTo(put.getSequence());
-        assertThat(locks.get(0).decide().join().isRetryable()).isTrue();
-        assertThat(sent(OperationType.OPERATION_TYPE_TXN)).isEmpty();
-    }
-
-    @Test
-    void aReadOnlyTransactionThatOutlastsItsLocksCommitsIfItsReadsAreValid() {
+    void aReadOnlyTransactionThatGetsNoClaimCommitsIfItsReadsAreValid() {
         AtomicInteger runs = new AtomicInteger();
 
         int last = client.blocking()

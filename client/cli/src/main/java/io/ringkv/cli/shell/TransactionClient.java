@@ -31,10 +31,8 @@ import io.ringkv.client.WriteOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.ClusterStatus;
-import java.math.BigInteger;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -43,7 +41,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,13 +48,9 @@ import org.jspecify.annotations.Nullable;
  * transaction. Its methods block. Whatever has not been committed has the revision and version 0. Thread-safe.
  */
 final class TransactionClient implements RingKvClient {
-    private static final Duration TTL_MIN = Duration.ofMillis(Limits.MIN_TTL_MILLIS);
 
     private final RingKvClient client;
     private final BlockingTransaction transaction;
-
-    /** The expiry of each key that the transaction has put or deleted. */
-    private final Map<Bytes, Optional<Expiry>> written = new ConcurrentHashMap<>();
 
     TransactionClient(RingKvClient client, Duration timeout) {
         this.client = client;
@@ -76,9 +69,7 @@ final class TransactionClient implements RingKvClient {
     }
 
     private Optional<KeyValue> read(Bytes key) {
-        return written.containsKey(key)
-                ? transaction.get(key).map(value -> new KeyValue(key, value, 0, 0, 0))
-                : transaction.getStored(key);
+        return transaction.getEntry(key, true);
     }
 
     private void write(Bytes key, @Nullable Bytes value, Optional<Expiry> expiry) {
@@ -89,7 +80,6 @@ final class TransactionClient implements RingKvClient {
         } else {
             transaction.put(key, value);
         }
-        written.put(key, expiry);
     }
 
     private ShardId shard(Bytes key) {
@@ -142,19 +132,11 @@ final class TransactionClient implements RingKvClient {
             Bytes key, Expectation expectation, @Nullable Bytes value, Optional<Expiry> expiry) {
         ShardId shard = shard(key);
         Optional<KeyValue> current = read(key);
-        long revision = current.map(KeyValue::modRevision).orElse(0L);
-        ErrorCode refusal;
-        if (expectation instanceof Expectation.HasValue expected) {
-            refusal = current.map(KeyValue::value).equals(Optional.of(expected.value()))
-                    ? null
-                    : ErrorCode.VALUE_MISMATCH;
-        } else if (expectation instanceof Expectation.HasRevision expected) {
-            refusal = revision == expected.modRevision() ? null : ErrorCode.REVISION_MISMATCH;
-        } else {
-            refusal = current.isEmpty() ? null : ErrorCode.KEY_EXISTS;
-        }
-        if (refusal != null) {
-            return new CompareAndSetResult(shard, false, revision, Optional.of(refusal), current);
+        try {
+            transaction.check(key, expectation);
+        } catch (RingKvException refusal) {
+            return new CompareAndSetResult(
+                    shard, false, current.map(KeyValue::modRevision).orElse(0L), Optional.of(refusal.code()), current);
         }
         write(key, value, expiry);
         return new CompareAndSetResult(shard, true, 0, Optional.empty(), Optional.empty());
@@ -162,39 +144,7 @@ final class TransactionClient implements RingKvClient {
 
     @Override
     public CompletableFuture<IncrementResult> increment(Bytes key, long delta, WriteOptions options) {
-        ShardId shard = shard(key);
-        Optional<KeyValue> current = read(key);
-        long sum;
-        try {
-            sum = Math.addExact(current.map(entry -> counter(entry.value())).orElse(0L), delta);
-        } catch (ArithmeticException e) {
-            throw new RingKvException(ErrorCode.COUNTER_OVERFLOW, ErrorCode.COUNTER_OVERFLOW.meaning());
-        }
-        write(key, Bytes.utf8(Long.toString(sum)), current.isPresent() ? expiryOf(key) : Optional.empty());
-        return completedFuture(new IncrementResult(shard, sum, 0));
-    }
-
-    private static long counter(Bytes value) {
-        return value.asUtf8()
-                .filter(text -> text.matches("-?[0-9]{1,20}"))
-                .map(BigInteger::new)
-                .filter(number -> number.bitLength() < Long.SIZE)
-                .orElseThrow(() -> new RingKvException(ErrorCode.NOT_A_COUNTER, ErrorCode.NOT_A_COUNTER.meaning()))
-                .longValue();
-    }
-
-    /** An increment keeps the key's lease, or the rest of its TTL. */
-    private Optional<Expiry> expiryOf(Bytes key) {
-        Optional<Expiry> own = written.get(key);
-        if (own != null) {
-            return own;
-        }
-        return client.blocking()
-                .expiry(key)
-                .flatMap(stored -> stored.lease()
-                        .map(Expiry::with)
-                        .or(() -> stored.remaining()
-                                .map(left -> Expiry.after(left.compareTo(TTL_MIN) < 0 ? TTL_MIN : left))));
+        return completedFuture(new IncrementResult(shard(key), transaction.increment(key, delta), 0));
     }
 
     @Override

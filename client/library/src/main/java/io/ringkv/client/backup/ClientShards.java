@@ -9,7 +9,6 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.rpc.AccessRules;
-import io.ringkv.rpc.Consistency;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import java.time.Duration;
@@ -40,21 +39,13 @@ record ClientShards(RingKvClient client) implements Shards {
 
     @Override
     public CompletableFuture<Reply> call(ShardId shard, OperationType type, MessageLite body, Duration timeout) {
-        boolean bulk = type == OperationType.OPERATION_TYPE_LOAD
-                || type == OperationType.OPERATION_TYPE_SCAN_AT
-                || type == OperationType.OPERATION_TYPE_SCAN_LOADED;
-        OperationRequest request = new OperationRequest(
-                type,
-                body.toByteString(),
-                new OperationRequest.Target.Shard(shard),
-                Consistency.CONSISTENCY_LINEARIZABLE,
-                bulk,
-                capped(timeout));
-        return ShardCalls.of(client).call(request).thenApply(reply -> {
-            if (reply.getCode() != 0) {
-                throw RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0);
-            }
-            return reply;
-        });
+        return ShardCalls.of(client)
+                .call(type, body, new OperationRequest.Target.Shard(shard), capped(timeout))
+                .thenApply(reply -> {
+                    if (reply.getCode() != 0) {
+                        throw RingKvException.fromWire(reply.getCode(), reply.getMessage(), 0);
+                    }
+                    return reply;
+                });
     }
 }

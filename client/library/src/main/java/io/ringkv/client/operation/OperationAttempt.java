@@ -110,6 +110,9 @@ final class OperationAttempt extends Attempt {
         if (kind == Kind.OPERATION && operation.caller != null) {
             request.setOnBehalfOf(operation.caller);
         }
+        if (kind == Kind.OPERATION) {
+            request.setClaim(operation.request.claim()).setHoldMillis((int) operation.request.holdMillis());
+        }
         ShardSession<PendingOperation> session = operation.session;
         if (session == null) {
             addRead(request);

@@ -19,9 +19,18 @@ import java.util.Objects;
  * @param consistency the consistency level of a read
  * @param bulk whether it uses the bulk stream
  * @param timeout the time within which the request must complete
+ * @param claim the id of its transaction's claim; 0 if there is none
+ * @param holdMillis how long its transaction may keep the keys; 0 outside of transactions
  */
 public record OperationRequest(
-        OperationType type, ByteString body, Target target, Consistency consistency, boolean bulk, Duration timeout) {
+        OperationType type,
+        ByteString body,
+        Target target,
+        Consistency consistency,
+        boolean bulk,
+        Duration timeout,
+        long claim,
+        long holdMillis) {
 
     /** No component may be null. */
     public OperationRequest {
@@ -30,6 +39,22 @@ public record OperationRequest(
         Objects.requireNonNull(target, "target");
         Objects.requireNonNull(consistency, "consistency");
         Objects.requireNonNull(timeout, "timeout");
+    }
+
+    /** A request outside of a transaction. */
+    public OperationRequest(
+            OperationType type,
+            ByteString body,
+            Target target,
+            Consistency consistency,
+            boolean bulk,
+            Duration timeout) {
+        this(type, body, target, consistency, bulk, timeout, 0, 0);
+    }
+
+    /** Returns a copy that belongs to a transaction. */
+    public OperationRequest inTransaction(long claimId, long millis) {
+        return new OperationRequest(type, body, target, consistency, bulk, timeout, claimId, millis);
     }
 
     /** Whether it changes anything. */

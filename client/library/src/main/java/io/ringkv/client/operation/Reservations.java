@@ -34,18 +34,18 @@ public final class Reservations {
         return CompletableFuture.allOf(shards.stream()
                 .map(router::route)
                 .filter(route -> route != null && route.mayBeUnborn())
-                .map(route -> reserve(route.id(), calls, timeout).thenAccept(Reservation::release))
+                .map(route -> reserve(route.id(), false, calls, timeout).thenAccept(Reservation::release))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
     /** Reserves the next sequence number on a shard, after opening the session if its id is not known yet. */
-    public CompletableFuture<Reservation> reserve(ShardId shard, ShardCalls calls, Duration timeout) {
+    public CompletableFuture<Reservation> reserve(ShardId shard, boolean claimed, ShardCalls calls, Duration timeout) {
         ShardRoute route = router.route(shard);
         if (route == null) {
             return CompletableFuture.failedFuture(
                     new RingKvException(ErrorCode.UNKNOWN_SHARD, "Shard " + shard + " is not in the shard map"));
         }
-        ShardSession<PendingOperation> session = sequences.sessionOf(route);
+        ShardSession<PendingOperation> session = sequences.sessionOf(route, claimed);
         if (session.id() == 0) {
             int generation = session.generation();
             OpenOp open = OpenOp.newBuilder()
@@ -55,7 +55,7 @@ public final class Reservations {
             return calls.call(OperationType.OPERATION_TYPE_OPEN, open, new Target.Shard(shard), timeout)
                     .thenCompose(reply -> {
                         session.learned(reply.getNumber(), generation);
-                        return reserve(shard, calls, timeout);
+                        return reserve(shard, claimed, calls, timeout);
                     });
         }
         if (session.window().isFull()) {

@@ -50,7 +50,7 @@ final class SequenceAllocator {
         if (!operation.request.isWrite()) {
             return true;
         }
-        ShardSession<PendingOperation> session = sessionOf(route);
+        ShardSession<PendingOperation> session = sessionOf(route, operation.request.claim() != 0);
         ShardSession<PendingOperation> former = operation.session;
         if (former != null && (former == session || operation.doubtful || operation.reserved)) {
             return true;
@@ -98,8 +98,8 @@ final class SequenceAllocator {
         release(session, operation.sequence);
     }
 
-    ShardSession<PendingOperation> sessionOf(ShardRoute route) {
-        return sessions.of(route.id(), route.record().incarnation());
+    ShardSession<PendingOperation> sessionOf(ShardRoute route, boolean claimed) {
+        return sessions.of(route.id(), route.record().incarnation(), claimed);
     }
 
     void release(ShardSession<PendingOperation> session, long sequence) {

@@ -8,7 +8,6 @@ import io.ringkv.client.route.ShardRouter;
 import io.ringkv.client.session.Sessions;
 import io.ringkv.client.session.ShardSession;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.common.id.ShardId;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.rpc.CloseOp;
 import io.ringkv.rpc.OperationType;
@@ -16,7 +15,6 @@ import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -43,13 +41,11 @@ public final class SessionCloser {
     public void close(long millisMax, Runnable then) {
         Countdown countdown = new Countdown(then);
         List<Runnable> sends = new ArrayList<>();
-        for (Map.Entry<ShardId, ShardSession<PendingOperation>> entry :
-                sessions.all().entrySet()) {
-            ShardRoute route = router.route(entry.getKey());
+        for (ShardSession<PendingOperation> session : sessions.values()) {
+            ShardRoute route = router.route(session.shard());
             ServerId leader = route == null ? null : route.leader();
-            if (route != null && leader != null && entry.getValue().isClosable() && transport.isUsable(leader)) {
-                CloseAttempt attempt =
-                        new CloseAttempt(route.record(), entry.getValue().id(), (int) millisMax, countdown);
+            if (route != null && leader != null && session.isClosable() && transport.isUsable(leader)) {
+                CloseAttempt attempt = new CloseAttempt(route.record(), session.id(), (int) millisMax, countdown);
                 sends.add(() -> transport.send(leader, attempt));
             }
         }

@@ -22,7 +22,9 @@ public final class Sessions<W> {
     private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
     private final ClientId client;
-    private final Map<ShardId, ShardSession<W>> byShard = new TreeMap<>();
+
+    /** By shard number, which is negated for the sessions of claimed transactions. */
+    private final Map<Integer, ShardSession<W>> byShard = new TreeMap<>();
 
     /** No sessions yet. */
     public Sessions(ClientId client) {
@@ -31,22 +33,23 @@ public final class Sessions<W> {
 
     /** The session on a shard; not yet open at first. */
     public ShardSession<W> of(ShardId shard, int incarnation) {
-        ShardSession<W> session = byShard.get(shard);
+        return of(shard, incarnation, false);
+    }
+
+    /**
+     * Transactions that have claimed their keys commit in a second session, because the writes that wait for them may have filled
+     * the window of the first.
+     */
+    public ShardSession<W> of(ShardId shard, int incarnation, boolean claimed) {
+        int number = claimed ? -shard.value() : shard.value();
+        ShardSession<W> session = byShard.get(number);
         if (session == null) {
-            session = new ShardSession<>(shard, clientOn(shard), incarnation);
-            byShard.put(shard, session);
+            session =
+                    new ShardSession<>(shard, new ClientId(client.high(), client.low() ^ number * SPREAD), incarnation);
+            byShard.put(number, session);
         }
         session.seen(incarnation);
         return session;
-    }
-
-    private ClientId clientOn(ShardId shard) {
-        return new ClientId(client.high(), client.low() ^ shard.value() * SPREAD);
-    }
-
-    /** All sessions, by shard. */
-    public Map<ShardId, ShardSession<W>> all() {
-        return Collections.unmodifiableMap(byShard);
     }
 
     /** All sessions. */

@@ -10,6 +10,7 @@ import io.ringkv.client.connection.ConnectionMetrics;
 import io.ringkv.client.connection.Connector;
 import io.ringkv.client.connection.ServerLinks;
 import io.ringkv.client.connection.StreamSettings;
+import io.ringkv.client.operation.HotKeys;
 import io.ringkv.client.operation.OperationRunner;
 import io.ringkv.client.operation.PendingOperation;
 import io.ringkv.client.operation.Reservations;
@@ -38,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -60,6 +62,8 @@ public final class ClientCore {
     private final @Nullable OnBehalfOf caller;
     private final PendingFutures answers;
     private final RandomGenerator random;
+    private final HotKeys hotKeys;
+    private final AtomicLong claims;
 
     private ClientCore(ClientOptions options, EventLoops loops, RandomGenerator random, ClientId client) {
         this.loops = loops;
@@ -67,6 +71,8 @@ public final class ClientCore {
         this.router = new ShardRouter();
         this.closed = new AtomicBoolean();
         this.caller = null;
+        this.claims = new AtomicLong();
+        this.hotKeys = new HotKeys();
         this.ownsLoops = options.eventLoops().isEmpty();
         this.closesSessions = !options.oneShot();
         // One loop even if there are several: connections, callbacks and state then share a thread.
@@ -117,6 +123,8 @@ public final class ClientCore {
         this.closed = shared.closed;
         this.answers = shared.answers;
         this.caller = caller;
+        this.claims = shared.claims;
+        this.hotKeys = shared.hotKeys.of(caller);
     }
 
     /** A view of the same components that sends its requests for another caller, and cannot close them. */
@@ -245,6 +253,15 @@ public final class ClientCore {
     /** Reserves sequence numbers for transactions. */
     public Reservations reservations() {
         return runner.reservations();
+    }
+
+    /** Returns an id that no other claim of this client has. Any thread. */
+    public long nextClaimId() {
+        return claims.incrementAndGet();
+    }
+
+    public HotKeys hotKeys() {
+        return hotKeys;
     }
 
     /** For jitter, and for spreading leases over the ring. */

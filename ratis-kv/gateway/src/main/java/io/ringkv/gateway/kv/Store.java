@@ -6,6 +6,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.ClusterHistory;
 import io.ringkv.client.CompareAndSetResult;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.Expiry;
 import io.ringkv.client.FencingToken;
 import io.ringkv.client.GetResult;
 import io.ringkv.client.KeyExpiry;
@@ -33,6 +34,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -92,6 +94,12 @@ public final class Store {
     /** Returns when a key expires; empty if it does not exist. */
     public CompletableFuture<Optional<KeyExpiry>> expiry(Bytes key) {
         return login.client().expiry(key, ReadOptions.defaults());
+    }
+
+    /** Replaces or removes the expiry of a key. See {@link RingKvClient#setExpiry}. */
+    public CompletableFuture<Boolean> setExpiry(Bytes key, Optional<Expiry> expiry) {
+        return login.client()
+                .setExpiry(key, new WriteOptions(WriteOptions.defaults().timeout(), Optional.empty(), expiry));
     }
 
     /** Reads one page of a key's changes, newest first. See {@link ClusterHistory#page}. */
@@ -233,15 +241,31 @@ public final class Store {
     }
 
     /**
-     * Applies a write under a condition that a shard cannot evaluate. Reads the key, and writes if it has not changed
-     * since; otherwise starts again. The result is linearizable.
+     * Applies a write under a condition that a shard cannot evaluate. The result is linearizable.
      *
      * @param read whether the value is read
      */
     public CompletableFuture<Updated> update(Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition) {
-        return update(write, read, condition, 1);
+        return login.client()
+                .transact(transaction -> transaction
+                        .getEntry(write.key(), !read.metadataOnly())
+                        .thenApply(before -> {
+                            boolean holds = condition.test(before);
+                            if (holds) {
+                                write.addTo(transaction);
+                            }
+                            Supplier<Updated> afterCommit = () -> new Updated(
+                                    before,
+                                    holds ? Optional.of(new Written(transaction.revision(), 0)) : Optional.empty());
+                            return afterCommit;
+                        }))
+                .thenApply(Supplier::get)
+                .exceptionallyCompose(failure -> Failures.of(failure).code() == ErrorCode.OPERATION_UNSUPPORTED
+                        ? update(write, read, condition, 1)
+                        : CompletableFuture.failedFuture(failure));
     }
 
+    /** For feature level 1, which has no transactions: writes if the key has not changed since it was read, or starts again. */
     private CompletableFuture<Updated> update(
             Write write, ReadOptions read, Predicate<Optional<KeyValue>> condition, int round) {
         return get(write.key(), read).thenCompose(before -> {

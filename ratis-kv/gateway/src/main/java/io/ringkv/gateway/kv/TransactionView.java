@@ -10,120 +10,84 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
-import java.math.BigInteger;
 import java.time.Duration;
-import java.util.LinkedHashMap;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.regex.Pattern;
+import java.util.concurrent.CompletionException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The keys of one attempt of a transaction, as its {@link Step}s have changed them so far. */
+/** A {@link Transaction} whose keys have been read in advance, so that its {@link Step}s need not wait. */
 public final class TransactionView {
     /** The most bytes of values that a transaction reads, and that it returns. */
     private static final int READ_BYTES_MAX = 8 << 20;
 
-    private static final Pattern COUNTER = Pattern.compile("-?[0-9]{1,20}");
-    private static final int COUNTER_BYTES_MAX = 20;
-
-    private final Map<Bytes, State> states = new LinkedHashMap<>();
+    private final Transaction transaction;
     private final Reservation memory;
+    private final Map<Bytes, Duration> remaining = new HashMap<>();
     private long returnedBytes;
 
-    private static final class State {
-        Step.Reads reads = Step.Reads.NOTHING;
-        Optional<KeyValue> stored = Optional.empty();
-        Optional<Bytes> value = Optional.empty();
-        Optional<Duration> remaining = Optional.empty();
-        Optional<Expiry> newExpiry = Optional.empty();
-        boolean keepsExpiry;
-        boolean written;
-    }
-
-    private TransactionView(Reservation memory) {
+    private TransactionView(Transaction transaction, Reservation memory) {
+        this.transaction = transaction;
         this.memory = memory;
     }
 
-    /** Reads what the steps need, runs them in order, and hands their writes to the transaction. */
+    /** Reads what the steps need, and runs them in order. */
     static <T> CompletableFuture<List<T>> run(Transaction transaction, List<Step<T>> steps, Reservation memory) {
-        TransactionView view = new TransactionView(memory);
-        for (Step<T> step : steps) {
-            for (Bytes key : step.keys()) {
-                State state = view.states.computeIfAbsent(key, first -> new State());
-                state.reads = step.reads().compareTo(state.reads) > 0 ? step.reads() : state.reads;
-            }
-        }
-        return view.read(transaction).thenApply(read -> {
-            List<T> results =
-                    steps.stream().map(step -> step.action().apply(view)).toList();
-            view.states.forEach((key, state) -> flush(transaction, key, state));
-            return results;
-        });
-    }
-
-    private CompletableFuture<Void> read(Transaction transaction) {
-        return transaction
-                .getStored(keys(Step.Reads.VALUE, Step.Reads.EXPIRY), READ_BYTES_MAX)
-                .thenAcceptBoth(transaction.getMetadata(keys(Step.Reads.METADATA)), (values, metadata) -> {
-                    values.values().forEach(this::found);
-                    metadata.values().forEach(this::found);
-                })
-                .thenCompose(found -> CompletableFuture.allOf(keys(Step.Reads.EXPIRY).stream()
-                        .filter(this::exists)
-                        .map(key -> transaction
-                                .expiry(key)
-                                .thenAccept(expiry -> state(key).remaining = expiry.flatMap(KeyExpiry::remaining)))
-                        .toArray(CompletableFuture<?>[]::new)));
-    }
-
-    private List<Bytes> keys(Step.Reads... reads) {
-        return states.keySet().stream()
-                .filter(key -> List.of(reads).contains(state(key).reads))
+        TransactionView view = new TransactionView(transaction, memory);
+        Set<Bytes> values = keys(steps, Step.Reads.VALUE);
+        List<Bytes> metadata = keys(steps, Step.Reads.METADATA).stream()
+                .filter(key -> !values.contains(key))
                 .toList();
+        return CompletableFuture.allOf(transaction.getStored(values, READ_BYTES_MAX), transaction.getMetadata(metadata))
+                .thenCompose(read -> CompletableFuture.allOf(keys(steps, Step.Reads.EXPIRY).stream()
+                        .filter(view::exists)
+                        .map(view::readExpiry)
+                        .toArray(CompletableFuture<?>[]::new)))
+                .thenApply(read ->
+                        steps.stream().map(step -> step.action().apply(view)).toList());
     }
 
-    private void found(KeyValue entry) {
-        State state = state(entry.key());
-        state.stored = Optional.of(entry);
-        state.value = Optional.of(entry.value());
-        state.keepsExpiry = true;
+    private static <T> Set<Bytes> keys(List<Step<T>> steps, Step.Reads atLeast) {
+        return steps.stream()
+                .filter(step -> step.reads().compareTo(atLeast) >= 0)
+                .flatMap(step -> step.keys().stream())
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    private static void flush(Transaction transaction, Bytes key, State state) {
-        if (!state.written) {
-            return;
+    private CompletableFuture<Void> readExpiry(Bytes key) {
+        return transaction
+                .expiry(key)
+                .thenAccept(expiry -> expiry.flatMap(KeyExpiry::remaining).ifPresent(left -> remaining.put(key, left)));
+    }
+
+    /** The result of a call that has found its key already read. */
+    private static <T> T now(CompletableFuture<T> call) {
+        try {
+            return call.join();
+        } catch (CompletionException e) {
+            throw Failures.of(e);
         }
-        if (state.value.isEmpty()) {
-            transaction.delete(key);
-        } else if (state.keepsExpiry) {
-            transaction.putKeepingExpiry(key, state.value.get());
-        } else if (state.newExpiry.isPresent()) {
-            transaction.put(key, state.value.get(), state.newExpiry.get());
-        } else {
-            transaction.put(key, state.value.get());
-        }
-    }
-
-    private State state(Bytes key) {
-        return Objects.requireNonNull(states.get(key), "a key that no step has declared");
     }
 
     /** Needs METADATA. */
     public boolean exists(Bytes key) {
-        return state(key).value.isPresent();
+        return now(transaction.getEntry(key, false)).isPresent();
     }
 
     /** The key with its revisions; empty if it is absent or this transaction has written it. Needs METADATA. */
     public Optional<KeyValue> stored(Bytes key) {
-        return state(key).stored.filter(entry -> !state(key).written);
+        return now(transaction.getEntry(key, false)).filter(entry -> entry.version() != 0);
     }
 
     /** Returns the value for a reply, and reserves memory for it. Needs VALUE. */
     public Optional<Bytes> get(Bytes key) {
-        Optional<Bytes> value = state(key).value;
+        Optional<Bytes> value = now(transaction.get(key));
         returnedBytes += value.map(Bytes::size).orElse(0);
         if (returnedBytes > READ_BYTES_MAX) {
             throw new RingKvException(
@@ -135,79 +99,42 @@ public final class TransactionView {
 
     /** The time until the key expires; empty if it never does. Needs EXPIRY. */
     public Optional<Duration> remaining(Bytes key) {
-        return state(key).remaining;
+        return Optional.ofNullable(remaining.get(key));
     }
 
     /** Sets the value and the expiry. */
     public void put(Bytes key, Bytes value, @Nullable Expiry expiry) {
-        set(key, Optional.of(value), expiry);
+        if (expiry == null) {
+            transaction.put(key, value);
+        } else {
+            transaction.put(key, value, expiry);
+        }
+        remaining.compute(key, (same, former) -> expiry instanceof Expiry.Ttl ttl ? ttl.ttl() : null);
     }
 
-    /** Sets only the value. Needs METADATA. */
+    /** Sets only the value. */
     public void putKeepingExpiry(Bytes key, Bytes value) {
-        state(key).value = Optional.of(value);
-        state(key).written = true;
+        transaction.putKeepingExpiry(key, value);
     }
 
     /** Sets only the expiry. Needs VALUE. */
     public void expire(Bytes key, @Nullable Expiry expiry) {
-        set(key, state(key).value, expiry);
+        now(transaction.get(key)).ifPresent(value -> put(key, value, expiry));
     }
 
     /** Removes the key. */
     public void delete(Bytes key) {
-        set(key, Optional.empty(), null);
+        transaction.delete(key);
+        remaining.remove(key);
     }
 
-    private void set(Bytes key, Optional<Bytes> value, @Nullable Expiry expiry) {
-        State state = state(key);
-        state.value = value;
-        state.newExpiry = Optional.ofNullable(expiry);
-        state.remaining = expiry instanceof Expiry.Ttl ttl ? Optional.of(ttl.ttl()) : Optional.empty();
-        state.keepsExpiry = false;
-        state.written = true;
-    }
-
-    /**
-     * Adds to a counter as a shard does, and returns the sum. Needs VALUE.
-     *
-     * @throws RingKvException NOT_A_COUNTER or COUNTER_OVERFLOW
-     */
+    /** See {@link Transaction#increment}. Needs VALUE. */
     public long increment(Bytes key, long delta) {
-        Bytes text = state(key).value.orElse(Bytes.utf8("0"));
-        if (text.size() > COUNTER_BYTES_MAX
-                || !COUNTER.matcher(text.toUtf8()).matches()
-                || new BigInteger(text.toUtf8()).bitLength() >= Long.SIZE) {
-            throw failure(ErrorCode.NOT_A_COUNTER, key, "does not hold a counter");
-        }
-        BigInteger sum = new BigInteger(text.toUtf8()).add(BigInteger.valueOf(delta));
-        if (sum.bitLength() >= Long.SIZE) {
-            throw failure(ErrorCode.COUNTER_OVERFLOW, key, "would leave the range of 64 bits");
-        }
-        putKeepingExpiry(key, Bytes.utf8(sum.toString()));
-        return sum.longValue();
+        return now(transaction.increment(key, delta));
     }
 
-    /**
-     * Checks a condition as a shard does. Needs VALUE for a condition on the value, and otherwise METADATA.
-     *
-     * @throws RingKvException VALUE_MISMATCH, REVISION_MISMATCH or KEY_EXISTS
-     */
+    /** See {@link Transaction#check}. Needs VALUE for a condition on the value, and otherwise METADATA. */
     public void check(Bytes key, Expectation expectation) {
-        if (expectation instanceof Expectation.HasValue expected) {
-            if (!state(key).value.equals(Optional.of(expected.value()))) {
-                throw failure(ErrorCode.VALUE_MISMATCH, key, "does not have the expected value");
-            }
-        } else if (expectation instanceof Expectation.HasRevision expected) {
-            if (stored(key).map(KeyValue::modRevision).orElse(0L) != expected.modRevision()) {
-                throw failure(ErrorCode.REVISION_MISMATCH, key, "does not have the expected revision");
-            }
-        } else if (exists(key)) {
-            throw failure(ErrorCode.KEY_EXISTS, key, "exists");
-        }
-    }
-
-    private static RingKvException failure(ErrorCode code, Bytes key, String problem) {
-        return new RingKvException(code, "The key " + Failures.quoted(key.toUtf8()) + " " + problem);
+        now(transaction.check(key, expectation));
     }
 }

@@ -4,6 +4,7 @@ import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.Expiry;
+import io.ringkv.client.Transaction;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import org.jspecify.annotations.Nullable;
@@ -70,5 +71,16 @@ public record Write(
             case DELETE -> expectation == null ? batch.delete(key) : batch.compareAndDelete(key, expectation);
             case INCREMENT -> batch.increment(key, delta);
         };
+    }
+
+    /** Adds a PUT or DELETE, without its condition. */
+    void addTo(Transaction transaction) {
+        if (kind == Kind.DELETE) {
+            transaction.delete(key);
+        } else if (expiry == null) {
+            transaction.put(key, value);
+        } else {
+            transaction.put(key, value, expiry);
+        }
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.gateway.resp;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Write;
@@ -93,6 +94,9 @@ final class CommandSteps {
             try {
                 return Resp.integer(view.increment(key, delta));
             } catch (RingKvException e) {
+                if (e.code() != ErrorCode.NOT_A_COUNTER && e.code() != ErrorCode.COUNTER_OVERFLOW) {
+                    throw e;
+                }
                 return Resp.error(e);
             }
         });

@@ -154,6 +154,8 @@ public final class RespProtocol implements Protocol {
             case "DEL" -> strings.delete(command);
             case "INCR", "DECR", "INCRBY", "DECRBY" -> strings.increment(command, CommandSteps.deltaOf(command));
             case "TTL", "PTTL" -> strings.ttl(command);
+            case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT" -> strings.expire(command, clock);
+            case "PERSIST" -> strings.persist(command);
             case "AUTH" -> auth(command.expect(1, 2));
             case "HELLO" -> hello(command);
             case "SCAN" -> scans.scan(command);

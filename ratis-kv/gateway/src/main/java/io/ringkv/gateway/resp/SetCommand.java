@@ -73,7 +73,7 @@ record SetCommand(
         Step.Reads reads = ifAbsent || ifPresent || keepsTtl ? Step.Reads.METADATA : Step.Reads.NOTHING;
         return Step.on(key, returnsOld ? Step.Reads.VALUE : reads, view -> {
             Optional<Bytes> old = returnsOld ? view.get(key) : Optional.empty();
-            if (!appliesIf(view.exists(key))) {
+            if ((ifAbsent || ifPresent) && !appliesIf(view.exists(key))) {
                 return reply(resp, false, old);
             }
             if (hasExpired) {

@@ -2,6 +2,7 @@ package io.ringkv.gateway.resp;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.Expiry;
 import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
@@ -13,6 +14,7 @@ import io.ringkv.gateway.kv.Write;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Reservation;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -129,6 +131,28 @@ final class StringCommands {
                 memory -> store.expiry(key)
                         .thenApply(
                                 found -> Ttls.reply(command, found.isPresent(), found.flatMap(KeyExpiry::remaining))));
+    }
+
+    GatewayCall expire(Command command, InstantSource clock) {
+        Step<byte[]> step = Ttls.expire(command, clock);
+        long millis = Ttls.millisFromNow(command, clock);
+        boolean hasConditions = command.arguments().size() > 2;
+        return hasConditions || millis <= 0 ? atomically(step) : setExpiry(step, Optional.of(Ttls.expiry(millis)));
+    }
+
+    GatewayCall persist(Command command) {
+        return setExpiry(Ttls.persist(command), Optional.empty());
+    }
+
+    /** One operation of the shard. Below feature level 3, the step does the same in a transaction. */
+    private GatewayCall setExpiry(Step<byte[]> step, Optional<Expiry> expiry) {
+        return new KeysCall(
+                step.keys(),
+                memory -> store.setExpiry(step.keys().get(0), expiry)
+                        .thenApply(changed -> Resp.integer(changed ? 1 : 0))
+                        .exceptionallyCompose(failure -> Failures.of(failure).code() == ErrorCode.OPERATION_UNSUPPORTED
+                                ? atomically(step).run(memory)
+                                : CompletableFuture.failedFuture(failure)));
     }
 
     /** Atomic, unless that exceeds the limits of a transaction or the cluster's feature level has none. */

@@ -48,8 +48,7 @@ final class Ttls {
     static Step<byte[]> expire(Command command, InstantSource clock) {
         Bytes key = command.expect(2, Integer.MAX_VALUE).key();
         Set<String> conditions = conditionsOf(command);
-        long given = Math.max(0, millis(command, 1, !command.name().startsWith("P")));
-        long millis = given - (command.name().endsWith("AT") ? clock.millis() : 0);
+        long millis = millisFromNow(command, clock);
         Expiry expiry = expiry(millis);
         return Step.on(key, conditions.isEmpty() ? Step.Reads.VALUE : Step.Reads.EXPIRY, view -> {
             long left = view.remaining(key).map(Duration::toMillis).orElse(Long.MAX_VALUE);
@@ -63,6 +62,12 @@ final class Ttls {
             }
             return Resp.integer(1);
         });
+    }
+
+    /** The TTL that a command of the EXPIRE family asks for; not positive if it deletes the key. */
+    static long millisFromNow(Command command, InstantSource clock) {
+        long given = Math.max(0, millis(command, 1, !command.name().startsWith("P")));
+        return given - (command.name().endsWith("AT") ? clock.millis() : 0);
     }
 
     private static Set<String> conditionsOf(Command command) {

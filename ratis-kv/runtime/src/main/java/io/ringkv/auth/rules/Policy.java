@@ -19,6 +19,7 @@ public final class Policy {
     private final AccessRules rules;
     private final Map<String, User> users = new HashMap<>();
     private final Map<String, Rights> rights = new HashMap<>();
+    private final Map<Integer, String> namesByTag = new HashMap<>();
 
     public Policy(AccessRules rules) {
         this.rules = rules;
@@ -36,6 +37,7 @@ public final class Policy {
                                     .flatMap(role -> grants.getOrDefault(role, List.of()).stream())
                                     .toList()));
             users.put(user.getName(), user);
+            namesByTag.put(AccessChanges.tag(user.getName()), user.getName());
             rights.put(user.getName(), new Rights(user.getName(), shared));
         }
         rights.put(Rights.MEMBER.user(), Rights.MEMBER);
@@ -48,6 +50,11 @@ public final class Policy {
     /** A user without credentials and roles if there is none of this name. */
     public User user(String name) {
         return users.getOrDefault(name, User.getDefaultInstance());
+    }
+
+    /** The rights of the user with this {@linkplain AccessChanges#tag tag}; null if there is none. */
+    public @Nullable Rights rightsOfTag(int tag) {
+        return rights.get(namesByTag.get(tag));
     }
 
     /** The rights of a user for whom a member vouches; null if there is no such user. */

@@ -3,6 +3,7 @@ package io.ringkv.process.rpc;
 import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Counts the bytes of a call's partially received message. gRPC buffers them indefinitely and does not report them.
@@ -19,6 +20,7 @@ public final class ArrivingMessage extends ServerStreamTracer {
     };
 
     private volatile long bytes;
+    private final AtomicBoolean hasArrived = new AtomicBoolean();
 
     private ArrivingMessage() {}
 
@@ -36,6 +38,11 @@ public final class ArrivingMessage extends ServerStreamTracer {
         return bytes;
     }
 
+    /** Whether any bytes have arrived since the last call. */
+    public boolean takeActivity() {
+        return hasArrived.getAndSet(false);
+    }
+
     @Override
     public Context filterContext(Context context) {
         return context.withValue(KEY, this);
@@ -45,6 +52,7 @@ public final class ArrivingMessage extends ServerStreamTracer {
     @SuppressWarnings("NonAtomicVolatileUpdate") // one thread writes
     public void inboundWireSize(long more) {
         bytes += more;
+        hasArrived.lazySet(true);
     }
 
     @Override

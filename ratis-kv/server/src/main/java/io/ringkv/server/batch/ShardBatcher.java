@@ -64,7 +64,7 @@ public final class ShardBatcher {
     }
 
     /** The replica whose writes are batched. */
-    ShardReplica replica() {
+    public ShardReplica replica() {
         return replica;
     }
 

@@ -29,6 +29,11 @@ public record WriteOperation(
         int bodyOffset,
         int bodyLength) {
 
+    /** Returns another operation under the same session and sequence number. */
+    public WriteOperation replacedBy(Opcode otherType, byte[] body) {
+        return new WriteOperation(otherType, session, sequence, floor, client, idleMillis, body, 0, body.length);
+    }
+
     /** Bytes it takes in an entry. */
     int bytes() {
         if (!type.inSession()) {

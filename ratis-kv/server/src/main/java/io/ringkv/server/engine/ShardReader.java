@@ -66,7 +66,7 @@ public interface ShardReader {
         return null;
     }
 
-    /** Like {@link #query} for records that no entry changes meanwhile, so applying never waits for it. */
+    /** Like {@link #query}, but applying never waits for it. Records that change meanwhile may be seen in either state. */
     default <T> T queryUnchanging(Function<ShardView, T> query) {
         return query(query);
     }

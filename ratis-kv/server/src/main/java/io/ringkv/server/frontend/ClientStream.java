@@ -46,6 +46,9 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     /** An outgoing frame takes no further answer beyond this size. */
     private static final int FRAME_BYTES = 256 * 1024;
 
+    /** Three heartbeats of a client. */
+    private static final int DEAD_AFTER_MILLIS = 900;
+
     private final ServerCall<byte[], WireBuffer> call;
     private final EventExecutor loop;
     private final RequestDispatcher dispatcher;
@@ -62,6 +65,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private final Queue<Runnable> waitingForRoom = new ConcurrentLinkedQueue<>();
     private volatile boolean open = true;
     private volatile Object client = this;
+    private final AtomicLong silentMillis = new AtomicLong();
 
     // Below: only on the loop.
     private boolean welcomed;
@@ -160,6 +164,21 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     @Override
     public boolean isOpen() {
         return open;
+    }
+
+    @Override
+    public boolean isAlive() {
+        return open && silentMillis.get() < DEAD_AFTER_MILLIS;
+    }
+
+    /** Whether bytes have arrived since the last call. */
+    boolean takeActivity() {
+        return arriving.takeActivity();
+    }
+
+    /** Counts a heartbeat interval, in which the client has or has not sent bytes on any of its streams. */
+    void countInterval(boolean heard, int millis) {
+        silentMillis.updateAndGet(silent -> heard ? 0 : silent + millis);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.ringkv.common.time.NanoClock;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -103,6 +104,12 @@ final class ClientStreams {
                 open.stream().mapToLong(ClientStream::arrivingBytes).sum()
                         + arriving.stream().mapToLong(UnaryCall::arrivingBytes).sum();
         StreamTimeouts timeouts = StreamTimeouts.of(arrivingBytes, context);
+        // On a slow link, a large request on one of a client's streams holds back the heartbeats on the other.
+        Set<Object> heard = open.stream()
+                .filter(ClientStream::takeActivity)
+                .map(ClientStream::client)
+                .collect(Collectors.toSet());
+        open.forEach(stream -> stream.countInterval(heard.contains(stream.client()), settings.heartbeatMillis()));
         open.forEach(stream -> stream.tick(timeouts));
         arriving.forEach(call -> call.tick(timeouts));
         unreadReplies.tick(timeouts);

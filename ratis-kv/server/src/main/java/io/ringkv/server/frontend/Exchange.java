@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend;
 
+import com.google.protobuf.ByteString;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Rights;
 import io.ringkv.common.error.ErrorCode;
@@ -10,7 +11,17 @@ import io.ringkv.server.frontend.codec.EncodedReply;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.LeaderRevisionClient;
+import io.ringkv.server.lock.Claims;
+import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockQueue;
+import io.ringkv.server.lock.LockQueues;
+import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +39,8 @@ public final class Exchange {
     private final FrontendMetrics metrics;
     private final long arrivedNanos;
     private boolean answered;
+    private LockQueue.@Nullable Place place;
+    private boolean hasAwaitedClaim;
     private @Nullable OperationBody read;
     private Rights rights = Rights.UNCHECKED;
 
@@ -62,6 +75,38 @@ public final class Exchange {
         rights = allowing;
     }
 
+    /** The claim that the request names. */
+    public Claims.Id claim() {
+        return new Claims.Id(sink.client(), request.claim);
+    }
+
+    /** Returns true if the read was sent along with a claim, and then resumes it once that claim is granted or lost. */
+    public boolean awaitsClaim(LockQueues locks, ShardReplica replica, Runnable resume) {
+        LockQueue.Place claimed = request.claim == 0 || hasAwaitedClaim
+                ? null
+                : locks.of(replica).claims().find(claim());
+        hasAwaitedClaim = true;
+        if (claimed != null) {
+            claimed.onTurn(granted -> resume.run());
+        }
+        return claimed != null;
+    }
+
+    /**
+     * Keeps later transactions from locking the keys of a read that has met a lock, until the read is answered. A read of one key
+     * needs no such place, because it waits only for the first lock that it meets.
+     */
+    public void metLock(LockQueue locks, TransactionTable.Lock lock) {
+        OperationBody body = Objects.requireNonNull(read);
+        if (place != null || body.parsed() != null || body.keyCount() == 1) {
+            return;
+        }
+        Map<ByteString, LockMode> keys = new HashMap<>();
+        keys.put(ByteString.copyFrom(InternalKey.userKey(lock.dataKey())), LockMode.READ);
+        body.keys().forEach(key -> keys.put(ByteString.copyFrom(key), LockMode.READ));
+        place = locks.join(keys, request.heldBytes(), () -> !sink.isAlive() || !sink.hasRoom());
+    }
+
     /** The rights with which a read was admitted. */
     public Rights rights() {
         return rights;
@@ -84,6 +129,9 @@ public final class Exchange {
                 return;
             }
             answered = true;
+        }
+        if (place != null) {
+            place.leave();
         }
         OperationBody body = read;
         EncodedReply answer =

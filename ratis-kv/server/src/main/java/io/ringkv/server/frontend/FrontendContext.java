@@ -2,6 +2,7 @@ package io.ringkv.server.frontend;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.server.lock.LockQueues;
 
 /**
  * The state shared by all parts of a server's frontend.
@@ -13,6 +14,7 @@ import io.ringkv.common.time.NanoClock;
  * @param quorum detects shards that cannot elect a leader
  * @param requestBytes memory for unanswered requests
  * @param resultBytes memory for results that clients have not read
+ * @param locks where requests wait for their keys
  */
 public record FrontendContext(
         FrontendSettings settings,
@@ -21,7 +23,8 @@ public record FrontendContext(
         RedirectHints records,
         QuorumLossDetector quorum,
         ByteBudget requestBytes,
-        ByteBudget resultBytes) {
+        ByteBudget resultBytes,
+        LockQueues locks) {
 
     /** The rejection of a request for which there is no memory. */
     Refusal noMemoryForRequests() {

@@ -3,6 +3,7 @@ package io.ringkv.server.frontend;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
@@ -18,6 +19,8 @@ import io.ringkv.server.frontend.read.Freshness;
 import io.ringkv.server.frontend.read.ReadExecutor;
 import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.frontend.read.RevisionWaits;
+import io.ringkv.server.frontend.write.LeaseCheck;
+import io.ringkv.server.lock.LockQueues;
 import io.ringkv.server.replica.ReplicaHost;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +60,13 @@ public final class KvService {
                 parts.readThreads(),
                 task -> EventLoops.running(loops).execute(task),
                 parts.freshness());
-        this.dispatcher = new RequestDispatcher(context, parts.host(), parts.batchers(), reads, parts.disk());
+        this.dispatcher = new RequestDispatcher(
+                context,
+                parts.host(),
+                parts.batchers(),
+                reads,
+                parts.disk(),
+                new LeaseCheck(parts.client(), parts.readThreads().executor()));
     }
 
     /**
@@ -77,6 +86,7 @@ public final class KvService {
      * @param metrics counters
      * @param clock for deadlines
      * @param disk whether data may grow
+     * @param client reads the leases that writes depend on
      */
     public record Parts(
             EventLoopGroup loops,
@@ -92,7 +102,8 @@ public final class KvService {
             FrontendSettings settings,
             FrontendMetrics metrics,
             NanoClock clock,
-            DiskWatch disk) {}
+            DiskWatch disk,
+            Supplier<RingKvClient> client) {}
 
     /** Creates the service. It rejects all requests until {@link #setState} switches it to serving. */
     public static KvService of(Parts parts) {
@@ -110,7 +121,8 @@ public final class KvService {
                         new QuorumLossDetector(
                                 parts.shardMaps(), parts.settings().leaderlessMillis()),
                         requestBytes,
-                        resultBytes));
+                        resultBytes,
+                        new LockQueues(parts.clock())));
     }
 
     /** Returns the service definition to register with a listener. */
@@ -149,6 +161,10 @@ public final class KvService {
         return dispatcher.state();
     }
 
+    public LockQueues locks() {
+        return dispatcher.context().locks();
+    }
+
     /** Sends keepalives and closes idle streams. */
     public void tick() {
         streams.tick(dispatcher.context());
@@ -157,6 +173,7 @@ public final class KvService {
     /** Rejects waiting requests whose deadline has passed. */
     public void sweep() {
         batchers.sweep(host);
+        locks().sweep();
         revisionWaits.sweep();
         reads.sweep();
     }

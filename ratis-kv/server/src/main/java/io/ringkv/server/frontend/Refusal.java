@@ -45,7 +45,7 @@ public record Refusal(
     }
 
     /** The attempt may have reached a log. */
-    Refusal inDoubt() {
+    public Refusal inDoubt() {
         return new Refusal(code, message, false, retryAfterMillis, leader, newerRecord, fault);
     }
 

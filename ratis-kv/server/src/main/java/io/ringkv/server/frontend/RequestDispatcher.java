@@ -20,6 +20,9 @@ import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.read.ReadExecutor;
+import io.ringkv.server.frontend.write.ClaimRequest;
+import io.ringkv.server.frontend.write.LeaseCheck;
+import io.ringkv.server.frontend.write.WriteRequest;
 import io.ringkv.server.replica.DivisionView;
 import io.ringkv.server.replica.LoadSample;
 import io.ringkv.server.replica.ReplicaHost;
@@ -46,16 +49,22 @@ final class RequestDispatcher {
     private final ShardBatchers batchers;
     private final ReadExecutor reads;
     private final DiskWatch disk;
-    private final LockedWriters lockedWriters = new LockedWriters();
+    private final LeaseCheck leases;
     private volatile ServingState state = ServingState.STARTING;
 
     RequestDispatcher(
-            FrontendContext context, ReplicaHost host, ShardBatchers batchers, ReadExecutor reads, DiskWatch disk) {
+            FrontendContext context,
+            ReplicaHost host,
+            ShardBatchers batchers,
+            ReadExecutor reads,
+            DiskWatch disk,
+            LeaseCheck leases) {
         this.context = context;
         this.host = host;
         this.batchers = batchers;
         this.reads = reads;
         this.disk = disk;
+        this.leases = leases;
     }
 
     FrontendContext context() {
@@ -137,6 +146,13 @@ final class RequestDispatcher {
                                             + " has been superseded: the shard was recovered with data loss"),
                             request);
         }
+        if (type == OperationType.OPERATION_TYPE_CLAIM) {
+            if (!replica.serving()) {
+                return notLeading(replica, request);
+            }
+            ClaimRequest.start(exchange, replica, body, context);
+            return null;
+        }
         countLoad(replica, body);
         if (Opcode.of(type).isRead()) {
             exchange.readAllowed(body, rights);
@@ -208,15 +224,18 @@ final class RequestDispatcher {
                 request.frame,
                 request.bodyOffset,
                 request.bodyLength);
-        batchers.of(replica).offer(new WriteRequest(exchange, operation, context, body, lockedWriters));
+        new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), context).start(leases);
         return null;
     }
 
     private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta) {
         if (meta.level() < type.firstLevel()) {
             // A replica of an earlier release would stop at this type.
-            String feature =
-                    type == Opcode.IDEMPOTENT ? "An idempotency key" : "A transaction, watch, TTL, lease or backup";
+            String feature = switch (type) {
+                case IDEMPOTENT -> "An idempotency key";
+                case SET_EXPIRY -> "Changing only the expiry of a key";
+                default -> "A transaction, watch, TTL, lease or backup";
+            };
             return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
                     .sentence(feature + " needs feature level " + type.firstLevel() + ", and shard " + meta.shard()
                             + " is at level " + meta.level())
@@ -233,10 +252,7 @@ final class RequestDispatcher {
             return Refusal.of(
                     ErrorCode.UNAVAILABLE, "The transaction names a shard that is not in this server's shard map");
         }
-        if (type == Opcode.PREPARE
-                && lockedWriters.arePending(body, context.clock().nanos())) {
-            return Refusal.of(ErrorCode.TXN_CONFLICT, "A write is waiting for a key of the transaction");
-        }
+
         String tooFull = body.grows() ? disk.growthRefusal() : null;
         return tooFull == null ? null : Refusal.of(ErrorCode.READ_ONLY, tooFull);
     }

@@ -101,6 +101,11 @@ public final class OperationCursor {
         return inner;
     }
 
+    /** Returns an operation outside of any entry. */
+    public static OperationCursor of(Opcode type, byte[] body) {
+        return new OperationCursor(body, body.length, 0).inner(type, 0, body.length);
+    }
+
     int unread() {
         return in.remaining();
     }

@@ -294,18 +294,20 @@ public final class ServerProcess implements AutoCloseable {
     private void startUpkeep(EventLoops loops) {
         EventLoops loop =
                 runtime.tls().outgoing(closing.add(EventLoops.start(1, "upkeep-client", loops.connections())));
-        MemberClient client = closing.add(new MemberClient(
-                "upkeep",
-                HostPort.parse(addresses.client()),
-                loop,
-                config.memory().heapBytes(),
-                access()));
+        MemberClient client = memberClient("upkeep", loop);
         closing.add(new ShardUpkeep(
                 host,
                 new ShardLogEntries(id(), wallClock),
                 disk,
                 this::shardMap,
-                () -> parts.calls(ShardCalls.of(client.get()))));
+                () -> parts.calls(ShardCalls.of(client.get())),
+                kv.locks(),
+                access()::policy));
+    }
+
+    private MemberClient memberClient(String name, EventLoops loops) {
+        return closing.add(new MemberClient(
+                name, HostPort.parse(addresses.client()), loops, config.memory().heapBytes(), access()));
     }
 
     private MaintenanceService startCompaction() {
@@ -368,7 +370,8 @@ public final class ServerProcess implements AutoCloseable {
                 config.frontend(),
                 requests,
                 clock,
-                disk));
+                disk,
+                memberClient("lease-check", loops)::get));
         Threads.repeat(timer, disk::sample, DISK_CHECK_MILLIS);
         // A server without replicas learns the feature level only from the shard map.
         Threads.repeat(

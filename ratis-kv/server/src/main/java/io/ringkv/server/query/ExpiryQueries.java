@@ -12,24 +12,31 @@ import io.ringkv.server.proto.LeaseRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.expiry.ExpiryOperations;
+import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.split.SplitOperations;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Answers LEASES, and finds the keys that a leader should expire. */
 public final class ExpiryQueries {
-    /** The number of keys in one EXPIRE_KEYS. */
-    public static final int KEYS_MAX = 256;
+    /** The keys of one query are more than the clients of a shard can write while they are deleted. */
+    private static final int KEYS_MAX = 65_536;
+
+    private static final int KEY_BYTES_MAX = 8 << 20;
 
     /** Bounds the entries that are skipped because they belong to the child of a split. */
-    private static final int STEPS_MAX = 100_000;
+    private static final int STEPS_MAX = 200_000;
 
     private static final byte[] NO_KEY = {};
-    private static final byte[] AFTER_ALL_KEYS = {(byte) 0xff};
 
     private ExpiryQueries() {}
 
@@ -37,65 +44,82 @@ public final class ExpiryQueries {
      * The start of the index by deadline.
      *
      * @param due internal keys whose deadline has passed
-     * @param nextDeadline the deadline after those; {@link Long#MAX_VALUE} if there is none
+     * @param firstDeadline the first deadline that was found; {@link Long#MAX_VALUE} if there is none
      */
-    public record Deadlines(List<ByteString> due, long nextDeadline) {}
+    public record Deadlines(List<ByteString> due, long firstDeadline) {}
 
-    public static Deadlines deadlines(ShardView view, long now) {
-        List<ByteString> due = new ArrayList<>();
-        StoreCursor cursor = view.cursor(ExpiryIndex.byDeadline(0, NO_KEY));
-        for (int step = 0; step < STEPS_MAX && cursor.next(); step++) {
+    /**
+     * Finds the keys and leases that are due.
+     *
+     * @param from no deadline is earlier. Starting there skips the remains of deleted entries in the store
+     */
+    public static Deadlines deadlines(ShardView view, long from, long now) {
+        FoundKeys due = new FoundKeys(view);
+        long first = Long.MAX_VALUE;
+        StoreCursor cursor = view.cursor(ExpiryIndex.byDeadline(from, NO_KEY));
+        for (int step = 0; step < STEPS_MAX && due.hasRoom() && cursor.next(); step++) {
             long deadline = ExpiryIndex.deadlineOf(cursor.key());
-            if (deadline >= now || due.size() == KEYS_MAX) {
-                return new Deadlines(due, deadline);
-            }
-            addIfOwned(due, view, cursor.key());
-        }
-        return new Deadlines(due, Long.MAX_VALUE);
-    }
-
-    /** Up to 1000 of the leases that keys are attached to, in order, after the given one or from the first. */
-    public static List<ByteString> attachedLeases(ShardView view, ByteString after) {
-        List<ByteString> leases = new ArrayList<>();
-        ByteString last = after;
-        while (leases.size() < Limits.MAX_GET_KEYS) {
-            StoreCursor cursor = view.cursor(ExpiryIndex.byLease(last, last.isEmpty() ? NO_KEY : AFTER_ALL_KEYS));
-            last = cursor.next() ? ExpiryIndex.leaseOf(cursor.key()) : ByteString.EMPTY;
-            if (last.isEmpty()) {
+            first = Math.min(first, deadline);
+            if (deadline >= now) {
                 break;
             }
-            leases.add(last);
+            due.addIfOwned(cursor.key());
         }
-        return leases;
+        return new Deadlines(due.keys, first);
     }
 
-    /** The first internal keys that are attached to these leases. */
-    public static List<ByteString> keysOf(ShardView view, List<ByteString> leases) {
-        List<ByteString> keys = new ArrayList<>();
-        for (int i = 0; i < leases.size() && keys.size() < KEYS_MAX; i++) {
-            StoreCursor cursor = view.cursor(ExpiryIndex.byLease(leases.get(i), NO_KEY));
-            while (keys.size() < KEYS_MAX
+    /** Up to 1000 entries of the index by lease, after the given entry or, if that is empty, from the first. */
+    public static List<byte[]> attachments(ShardView view, byte[] after) {
+        List<byte[]> entries = new ArrayList<>();
+        StoreCursor cursor = view.cursor(
+                after.length == 0
+                        ? ExpiryIndex.byLease(ByteString.EMPTY, NO_KEY)
+                        : Arrays.copyOf(after, after.length + 1));
+        while (entries.size() < Limits.MAX_GET_KEYS
+                && cursor.next()
+                && !ExpiryIndex.leaseOf(cursor.key()).isEmpty()) {
+            entries.add(cursor.key());
+        }
+        return entries;
+    }
+
+    /** The first internal keys of each of the first leases. A lease is listed without keys only if it has none. */
+    public static Map<ByteString, List<ByteString>> keysOf(ShardView view, Collection<ByteString> leases) {
+        Map<ByteString, List<ByteString>> byLease = new LinkedHashMap<>();
+        FoundKeys found = new FoundKeys(view);
+        for (Iterator<ByteString> rest = leases.iterator(); rest.hasNext() && found.hasRoom(); ) {
+            ByteString lease = rest.next();
+            int from = found.keys.size();
+            StoreCursor cursor = view.cursor(ExpiryIndex.byLease(lease, NO_KEY));
+            while (found.hasRoom()
                     && cursor.next()
-                    && ExpiryIndex.leaseOf(cursor.key()).equals(leases.get(i))) {
-                addIfOwned(keys, view, cursor.key());
+                    && ExpiryIndex.leaseOf(cursor.key()).equals(lease)) {
+                found.addIfOwned(cursor.key());
             }
+            byLease.put(lease, List.copyOf(found.keys.subList(from, found.keys.size())));
         }
-        return keys;
+        return byLease;
     }
 
-    /** Looks up or lists leases. Only the shard that owns a lease may report it as absent. */
-    public static QueryResult leases(ShardView view, LeasesOp operation, long now, Predicate<ByteString> isListed) {
+    /**
+     * Looks up or lists leases. Only the shard that owns a lease may report it as absent.
+     *
+     * @param term the term in which this replica leads; 0 if it does not
+     */
+    public static QueryResult leases(
+            ShardView view, LeasesOp operation, long now, long term, Predicate<ByteString> isListed) {
         if (operation.hasRange() && !view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
             return HistoryQueries.rangeChanged(view);
         }
         LeasesResult.Builder page = LeasesResult.newBuilder();
+        addEnded(page, view, operation, term);
         for (ByteString id : operation.getLeasesList()) {
             if (!view.meta().range().contains(TxnMessages.tokenOf(id))) {
                 return HistoryQueries.rangeChanged(view);
             }
             add(page, view, id, view.record(ExpiryOperations.keyOf(id)), now);
         }
-        if (operation.getLeasesCount() == 0) {
+        if (operation.getLeasesCount() == 0 && !operation.hasEndedSince()) {
             StoreCursor cursor =
                     view.cursor(ExpiryOperations.keyOf(operation.getAfter().concat(ByteString.copyFrom(new byte[1]))));
             for (int step = 1;
@@ -122,9 +146,38 @@ public final class ExpiryQueries {
         }
     }
 
-    private static void addIfOwned(List<ByteString> keys, ShardView view, byte[] entry) {
-        if (view.meta().range().contains(Objects.requireNonNull(SplitOperations.tokenOf(entry)))) {
-            keys.add(ExpiryIndex.targetOf(entry));
+    private static void addEnded(LeasesResult.Builder page, ShardView view, LeasesOp operation, long term) {
+        RecentLeases.View ended = view.summary().endedLeases();
+        // Each leader has its own list. A split moves leases away and a recovery ends them all, without listing them.
+        long epoch = term << 32 | view.meta().rangeEpoch() << 16 | view.meta().incarnation();
+        page.getPositionBuilder().setEpoch(epoch).setCount(ended.count());
+        List<ByteString> since = term != 0 && operation.getEndedSince().getEpoch() == epoch
+                ? ended.since(operation.getEndedSince().getCount())
+                : null;
+        if (since != null) {
+            page.addAllEnded(since).setEndedComplete(true);
+        }
+    }
+
+    /** The keys that one query returns. */
+    private static final class FoundKeys {
+        final List<ByteString> keys = new ArrayList<>();
+        private final ShardView view;
+        private long bytes;
+
+        FoundKeys(ShardView view) {
+            this.view = view;
+        }
+
+        boolean hasRoom() {
+            return keys.size() < KEYS_MAX && bytes < KEY_BYTES_MAX;
+        }
+
+        void addIfOwned(byte[] entry) {
+            if (view.meta().range().contains(Objects.requireNonNull(SplitOperations.tokenOf(entry)))) {
+                keys.add(ExpiryIndex.targetOf(entry));
+                bytes += entry.length;
+            }
         }
     }
 }

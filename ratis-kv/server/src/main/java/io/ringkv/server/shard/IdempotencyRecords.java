@@ -30,18 +30,20 @@ final class IdempotencyRecords {
     static final int BUCKET_RESULTS_MAX = 64;
 
     private final EntryChanges changes;
-    private final Function<OperationCursor, OperationOutcome> executor;
 
     private record Result(byte[] key, long fingerprint, long timeMillis, StoredResult stored) {}
 
     private record Wrapped(byte[] key, OperationCursor write) {}
 
-    IdempotencyRecords(EntryChanges changes, Function<OperationCursor, OperationOutcome> executor) {
+    IdempotencyRecords(EntryChanges changes) {
         this.changes = changes;
-        this.executor = executor;
     }
 
-    OperationOutcome execute(OperationCursor operation, long session, ShardMeta meta) {
+    OperationOutcome execute(
+            OperationCursor operation,
+            long session,
+            ShardMeta meta,
+            Function<OperationCursor, OperationOutcome> executor) {
         Wrapped wrapped;
         try {
             wrapped = unwrap(operation);

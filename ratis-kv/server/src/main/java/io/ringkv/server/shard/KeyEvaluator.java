@@ -1,6 +1,7 @@
 package io.ringkv.server.shard;
 
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.text.Counters;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -10,9 +11,6 @@ import org.jspecify.annotations.Nullable;
  * nothing itself; the accessors describe the last {@link #evaluate}. Reusable; not thread-safe.
  */
 final class KeyEvaluator {
-
-    /** Characters of the longest 64-bit number. */
-    private static final int MAX_COUNTER_CHARS = 20;
 
     private ErrorCode code = ErrorCode.OK;
     private byte @Nullable [] after;
@@ -94,8 +92,7 @@ final class KeyEvaluator {
         DataRecord old = present;
         long before = 0;
         if (old != null) {
-            int length = old.valueLength();
-            Long counter = length > MAX_COUNTER_CHARS ? null : parseCounter(old.bytes(), old.valueOffset(), length);
+            Long counter = Counters.parse(old.bytes(), old.valueOffset(), old.valueLength());
             if (counter == null) {
                 code = ErrorCode.NOT_A_COUNTER;
                 return;
@@ -103,7 +100,7 @@ final class KeyEvaluator {
             before = counter;
         }
         long sum = before + command.delta();
-        if (((before ^ sum) & (command.delta() ^ sum)) < 0) {
+        if (Counters.overflows(before, command.delta())) {
             code = ErrorCode.COUNTER_OVERFLOW;
             return;
         }
@@ -112,28 +109,6 @@ final class KeyEvaluator {
         after = old == null
                 ? DataRecord.encode(revision, revision, 1, text, 0, text.length)
                 : old.encodeChanged(revision, old.version() + 1, text);
-    }
-
-    /** The number that the text is, or null: an optional minus sign and at least one digit, within 64 bits. */
-    static @Nullable Long parseCounter(byte[] bytes, int offset, int length) {
-        int digits = length > 0 && bytes[offset] == '-' ? offset + 1 : offset;
-        int end = offset + length;
-        if (digits == end) {
-            return null;
-        }
-        // Counted downwards, because the smallest number has no positive counterpart.
-        long value = 0;
-        for (int i = digits; i < end; i++) {
-            int digit = bytes[i] - '0';
-            if (digit < 0 || digit > 9 || value < (Long.MIN_VALUE + digit) / 10) {
-                return null;
-            }
-            value = value * 10 - digit;
-        }
-        if (digits > offset) {
-            return value;
-        }
-        return value == Long.MIN_VALUE ? null : Long.valueOf(-value);
     }
 
     ErrorCode code() {

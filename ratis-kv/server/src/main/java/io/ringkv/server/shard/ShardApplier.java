@@ -14,6 +14,7 @@ import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
+import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
@@ -24,6 +25,7 @@ import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.proto.ForgetOp;
 import io.ringkv.server.proto.PurgeOp;
+import io.ringkv.server.proto.RejectOp;
 import io.ringkv.server.proto.RestoreMarkOp;
 import io.ringkv.server.proto.SplitBeginOp;
 import io.ringkv.server.proto.TrimOp;
@@ -57,6 +59,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShardApplier {
 
+    private static final List<ErrorCode> REJECTIONS =
+            List.of(ErrorCode.TXN_CONFLICT, ErrorCode.LOCK_LOST, ErrorCode.LEASE_ENDED);
+
     private final ShardState state;
     private final EntryChanges changes;
     private final WriteExecutor executor;
@@ -77,7 +82,7 @@ public final class ShardApplier {
         this.state = state;
         this.changes = new EntryChanges(state, records);
         this.executor = new WriteExecutor(changes);
-        this.idempotency = new IdempotencyRecords(changes, write -> execute(write, 0, changes.meta()));
+        this.idempotency = new IdempotencyRecords(changes);
         this.transactions = new TransactionOperations(changes);
         this.expiry = new ExpiryOperations(changes);
         this.holds = new HoldOperations(changes);
@@ -105,6 +110,7 @@ public final class ShardApplier {
         OperationCursor operation = entry.operations();
         beginEntry(entry.header());
         executor.beginEntry();
+        expiry.beginEntry();
         while (operation.next()) {
             outcomes.add(applyOperation(operation, entry.header()));
         }
@@ -203,7 +209,7 @@ public final class ShardApplier {
             return executor.execute(operation, session, meta.range());
         }
         if (type == Opcode.IDEMPOTENT) {
-            return idempotency.execute(operation, session, meta);
+            return idempotency.execute(operation, session, meta, write -> execute(write, 0, meta));
         }
         try {
             return switch (type) {
@@ -215,7 +221,9 @@ public final class ShardApplier {
                 case DECIDE -> transactions.resolve(Protobuf.body(DecideOp.parser(), operation));
                 case FORGET -> transactions.forget(Protobuf.body(ForgetOp.parser(), operation));
                 case GRANT -> expiry.grant(Protobuf.body(GrantOp.parser(), operation));
-                case RENEW, REVOKE -> expiry.change(Protobuf.body(LeaseOp.parser(), operation), type == Opcode.RENEW);
+                case RENEW, REVOKE, FORBID_RENEWAL -> expiry.change(Protobuf.body(LeaseOp.parser(), operation), type);
+                case SET_EXPIRY -> expiry.set(Protobuf.body(SetExpiryOp.parser(), operation));
+                case REJECT -> reject(Protobuf.body(RejectOp.parser(), operation), session, meta);
                 case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation));
                 case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));
                 case TRIM -> changes.history().trim(Protobuf.body(TrimOp.parser(), operation));
@@ -232,6 +240,21 @@ public final class ShardApplier {
         } catch (MalformedBytesException e) {
             return refusal(ErrorCode.INVALID_ARGUMENT);
         }
+    }
+
+    private OperationOutcome reject(RejectOp operation, long session, ShardMeta meta) {
+        OperationOutcome rejection = refusal(REJECTIONS.stream()
+                .filter(code -> code.number() == operation.getCode())
+                .findFirst()
+                .orElse(ErrorCode.INVALID_ARGUMENT));
+        return operation.getIdempotent().isEmpty()
+                ? rejection
+                : idempotency.execute(
+                        OperationCursor.of(
+                                Opcode.IDEMPOTENT, operation.getIdempotent().toByteArray()),
+                        session,
+                        meta,
+                        write -> rejection);
     }
 
     /** The outcome that the session table alone decides, or null when the request is new and may be executed. */

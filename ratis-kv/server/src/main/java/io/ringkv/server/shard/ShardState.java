@@ -2,6 +2,7 @@ package io.ringkv.server.shard;
 
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.txn.TransactionTable;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,8 @@ public final class ShardState {
     private @Nullable ShardMeta meta;
     private long keys;
     private final TransactionTable transactions = new TransactionTable();
+    private final RecentLeases attachedLeases = new RecentLeases();
+    private final RecentLeases endedLeases = new RecentLeases();
     private ControlRecord control = ControlRecord.getDefaultInstance();
     private InternalCounts internal = InternalCounts.NONE;
     private long lastDeleteRevision;
@@ -75,8 +78,17 @@ public final class ShardState {
         return control;
     }
 
+    public RecentLeases attachedLeases() {
+        return attachedLeases;
+    }
+
+    public RecentLeases endedLeases() {
+        return endedLeases;
+    }
+
     public ShardSummary summary() {
-        return new ShardSummary(control, internal, lastDeleteRevision, transactions);
+        return new ShardSummary(
+                control, internal, lastDeleteRevision, transactions, attachedLeases.view(), endedLeases.view());
     }
 
     void noteDelete(long revision) {

@@ -1,6 +1,7 @@
 package io.ringkv.server.shard;
 
 import io.ringkv.server.proto.ControlRecord;
+import io.ringkv.server.shard.expiry.RecentLeases;
 import io.ringkv.server.shard.txn.TransactionTable;
 
 /**
@@ -10,12 +11,16 @@ import io.ringkv.server.shard.txn.TransactionTable;
  * @param counts the records that are not users' keys
  * @param lastDeleteRevision no key was deleted after this revision. An upper bound that differs between replicas
  * @param transactions a live view, which has at least the locks of this state
+ * @param attachedLeases the leases that keys were last attached to
+ * @param endedLeases the leases of this shard that ended last
  */
 public record ShardSummary(
         ControlRecord control,
         ShardState.InternalCounts counts,
         long lastDeleteRevision,
-        TransactionTable transactions) {
+        TransactionTable transactions,
+        RecentLeases.View attachedLeases,
+        RecentLeases.View endedLeases) {
     /** The revision from which a shard at this revision has its history. */
     public long historyFloor(ShardMeta meta) {
         return control.getHistoryOn() ? control.getHistoryFloor() : meta.revision();

@@ -1,47 +1,62 @@
 package io.ringkv.server.upkeep;
 
 import com.google.protobuf.ByteString;
-import io.ringkv.client.operation.OperationRequest.Target;
-import io.ringkv.client.operation.ShardCalls;
-import io.ringkv.common.id.ShardId;
-import io.ringkv.common.limit.Limits;
-import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.wire.Opcode;
-import io.ringkv.common.wire.TxnMessages;
-import io.ringkv.rpc.LeasesOp;
-import io.ringkv.rpc.LeasesResult;
-import io.ringkv.rpc.OperationType;
-import io.ringkv.server.frontend.ShardMapSource;
-import io.ringkv.server.log.Protobuf;
+import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockQueue;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.query.ExpiryQueries;
+import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Proposes the deletion of keys and leases that have expired. */
+/**
+ * Deletes the expired keys and leases of one shard. It proposes all that is due at once and past the batcher, so that clients'
+ * writes wait behind the deletions in the log and cannot outrun them. Runs on the upkeep thread.
+ */
 final class ExpiryUpkeep {
     private static final long SOON_MILLIS = 60_000;
     private static final long TICK_SOON_MILLIS = 1_000;
     private static final long TICK_MILLIS = 10_000;
 
-    private final Supplier<ShardCalls> calls;
-    private final ShardMapSource maps;
+    /** Keeps an entry on the replication stream. */
+    private static final int ENTRY_BYTES = 128 << 10;
+
+    /** What a key costs in an entry besides its bytes: its framing, and its lease. */
+    private static final int BYTES_PER_KEY = 24;
+
+    /** After this many deletions the next run follows at once. */
+    private static final int BUSY_DELETIONS = 256;
+
+    private static final long LOCK_WAIT_MILLIS = 2_000;
+
+    /** The internal keys that wait in the lock queue. */
+    private final Set<ByteString> queued = ConcurrentHashMap.newKeySet();
+
     private final Executor thread;
+    private long earliestDeadline;
+    private long fullScanMillis;
 
-    /** For each shard whose leases do not fit one round, the last that was checked. Only on the upkeep thread. */
-    private final Map<ShardId, ByteString> checkedLeases = new HashMap<>();
+    /**
+     * A key or lease to delete.
+     *
+     * @param key its internal key
+     * @param lease the ended lease that it is attached to; empty if its deadline has passed
+     */
+    record Due(ByteString key, ByteString lease) {}
 
-    ExpiryUpkeep(Supplier<ShardCalls> calls, ShardMapSource maps, Executor thread) {
-        this.calls = calls;
-        this.maps = maps;
+    ExpiryUpkeep(Executor thread) {
         this.thread = thread;
     }
 
@@ -51,73 +66,92 @@ final class ExpiryUpkeep {
         if (shard.summary().counts().indexEntries() == 0) {
             return null;
         }
-        ExpiryQueries.Deadlines deadlines = shard.reader().query(view -> ExpiryQueries.deadlines(view, shard.now()));
-        long tickMillis = deadlines.nextDeadline() - shard.now() < SOON_MILLIS ? TICK_SOON_MILLIS : TICK_MILLIS;
-        boolean needsTick = deadlines.nextDeadline() != Long.MAX_VALUE
+        if (shard.now() - fullScanMillis >= TICK_MILLIS) {
+            // The query is not isolated from entries, so nothing may depend on it alone.
+            fullScanMillis = shard.now();
+            earliestDeadline = 0;
+        }
+        ExpiryQueries.Deadlines deadlines =
+                shard.reader().queryUnchanging(view -> ExpiryQueries.deadlines(view, earliestDeadline, shard.now()));
+        // Only a restore stores deadlines that lie before the applied shard time.
+        earliestDeadline = shard.meta().frozen()
+                ? 0
+                : Math.min(deadlines.firstDeadline(), shard.meta().shardTimeMillis());
+        if (!deadlines.due().isEmpty()) {
+            return delete(
+                    shard,
+                    deadlines.due().stream()
+                            .map(key -> new Due(key, ByteString.EMPTY))
+                            .toList());
+        }
+        long tickMillis = deadlines.firstDeadline() - shard.now() < SOON_MILLIS ? TICK_SOON_MILLIS : TICK_MILLIS;
+        boolean needsTick = deadlines.firstDeadline() != Long.MAX_VALUE
                 && shard.now() - shard.meta().shardTimeMillis() >= tickMillis;
-        return deadlines.due().isEmpty() && !needsTick ? null : expire(shard, deadlines.due(), List.of());
+        return needsTick
+                ? shard.propose(Opcode.EXPIRE_KEYS, ExpireKeysOp.getDefaultInstance())
+                        .thenApply(none -> false)
+                : null;
     }
 
-    /** Reads the leases that keys are attached to. Only a linearizable "absent" ends one; a failed read does not. */
-    @Nullable
-    CompletableFuture<Boolean> expireLeased(LedShard shard) {
-        ShardMap map = maps.shardMap();
-        if (shard.summary().counts().indexEntries() == 0 || map == null || !map.isComplete()) {
-            return null;
-        }
-        ShardId id = shard.meta().shard();
-        ByteString after = Objects.requireNonNullElse(checkedLeases.remove(id), ByteString.EMPTY);
-        List<ByteString> leases = shard.reader().query(view -> ExpiryQueries.attachedLeases(view, after));
-        if (leases.isEmpty()) {
-            return null;
-        }
-        if (leases.size() == Limits.MAX_GET_KEYS) {
-            checkedLeases.put(id, leases.get(leases.size() - 1));
-        }
-        Map<ShardId, List<ByteString>> byOwner = leases.stream()
-                .collect(Collectors.groupingBy(lease -> Objects.requireNonNull(map.shardFor(TxnMessages.tokenOf(lease)))
-                        .id()));
-        return TransactionUpkeep.settled(byOwner.entrySet().stream()
-                .map(owned -> endedOf(owned.getKey(), owned.getValue())
-                        .thenComposeAsync(ended -> expireKeysOf(shard, ended), thread)));
+    /** Deletes the keys that are not locked and queues the others. Completes with whether more may be due. */
+    CompletableFuture<Boolean> delete(LedShard shard, List<Due> due) {
+        TransactionTable table = shard.summary().transactions();
+        Map<Boolean, List<Due>> locked =
+                due.stream().collect(Collectors.partitioningBy(each -> table.isLocked(each.key.toByteArray())));
+        queue(shard, locked.getOrDefault(true, List.of()));
+        List<Due> free = locked.getOrDefault(false, List.of());
+        return propose(shard, free).thenApply(deleted -> {
+            if (deleted < free.size()) {
+                // A transaction may have come between the check and the entry.
+                queue(
+                        shard,
+                        free.stream()
+                                .filter(each -> table.isLocked(each.key.toByteArray()))
+                                .toList());
+            }
+            return deleted >= BUSY_DELETIONS;
+        });
     }
 
-    private CompletableFuture<List<ByteString>> endedOf(ShardId owner, List<ByteString> leases) {
-        LeasesOp read = LeasesOp.newBuilder().addAllLeases(leases).build();
-        return calls.get()
-                .call(OperationType.OPERATION_TYPE_LEASES, read, new Target.Shard(owner), TransactionUpkeep.TIMEOUT)
-                .thenApply(reply -> {
-                    Set<ByteString> alive = Protobuf.stored(
-                                    LeasesResult.parser(),
-                                    TransactionUpkeep.requireOk(reply).getBody().toByteArray())
-                            .getLeasesList()
-                            .stream()
-                            .map(LeasesResult.Lease::getId)
-                            .collect(Collectors.toSet());
-                    return leases.stream()
-                            .filter(lease -> !alive.contains(lease))
-                            .toList();
+    private void queue(LedShard shard, List<Due> locked) {
+        List<Due> added = locked.stream().filter(each -> queued.add(each.key)).toList();
+        if (added.isEmpty()) {
+            return;
+        }
+        Map<ByteString, LockMode> keys = new HashMap<>();
+        added.forEach(
+                each -> keys.put(ByteString.copyFrom(InternalKey.userKey(each.key.toByteArray())), LockMode.WRITE));
+        ShardReplica replica = shard.replica();
+        LockQueue.Place place = shard.locks()
+                .join(keys, 0, () -> !replica.serving() || replica.shardTimeMillis() - shard.now() > LOCK_WAIT_MILLIS);
+        CompletableFuture<Boolean> turn = new CompletableFuture<>();
+        place.onTurn(turn::complete);
+        var unused = turn.thenComposeAsync(granted -> propose(shard, added), thread)
+                .whenComplete((deleted, failure) -> {
+                    place.leave();
+                    added.forEach(each -> queued.remove(each.key));
                 });
     }
 
-    private CompletableFuture<Boolean> expireKeysOf(LedShard shard, List<ByteString> ended) {
-        List<ByteString> keys =
-                ended.isEmpty() ? List.of() : shard.reader().query(view -> ExpiryQueries.keysOf(view, ended));
-        return keys.isEmpty()
-                ? CompletableFuture.completedFuture(false)
-                : expire(shard, keys, ended)
-                        .thenComposeAsync(
-                                more -> more ? expireKeysOf(shard, ended) : CompletableFuture.completedFuture(false),
-                                thread);
-    }
-
-    private static CompletableFuture<Boolean> expire(
-            LedShard shard, List<ByteString> keys, List<ByteString> endedLeases) {
-        ExpireKeysOp operation = ExpireKeysOp.newBuilder()
-                .addAllKeys(keys)
-                .addAllEndedLeases(endedLeases)
-                .build();
-        return shard.propose(Opcode.EXPIRE_KEYS, operation)
-                .thenApply(deleted -> deleted > 0 && keys.size() == ExpiryQueries.KEYS_MAX);
+    /** Completes with the number of deletions. */
+    private static CompletableFuture<Long> propose(LedShard shard, List<Due> due) {
+        CompletableFuture<Long> deleted = CompletableFuture.completedFuture(0L);
+        for (Iterator<Due> rest = due.iterator(); rest.hasNext(); ) {
+            ExpireKeysOp.Builder operation = ExpireKeysOp.newBuilder();
+            Set<ByteString> leases = new LinkedHashSet<>();
+            for (int bytes = 0; rest.hasNext() && bytes < ENTRY_BYTES; ) {
+                Due next = rest.next();
+                operation.addKeys(next.key);
+                leases.add(next.lease);
+                bytes += next.key.size() + BYTES_PER_KEY;
+            }
+            leases.remove(ByteString.EMPTY);
+            deleted = deleted.thenCombine(
+                    shard.propose(
+                            Opcode.EXPIRE_KEYS,
+                            operation.addAllEndedLeases(leases).build()),
+                    Long::sum);
+        }
+        return deleted;
     }
 }

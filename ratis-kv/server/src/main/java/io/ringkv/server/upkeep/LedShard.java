@@ -3,6 +3,7 @@ package io.ringkv.server.upkeep;
 import com.google.protobuf.MessageLite;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.engine.ShardReader;
+import io.ringkv.server.lock.LockQueue;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
@@ -14,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
  *
  * @param reader its state
  * @param now its shard time
+ * @param locks its lock queue
  */
 record LedShard(
         ShardReplica replica,
@@ -21,7 +23,8 @@ record LedShard(
         ShardMeta meta,
         ShardSummary summary,
         long now,
-        ShardLogEntries entries) {
+        ShardLogEntries entries,
+        LockQueue locks) {
     /** Proposes an operation, and returns the number in its outcome. */
     CompletableFuture<Long> propose(Opcode type, MessageLite body) {
         return replica.submit(entries.operation(meta, replica.shardTimeMillis(), type, body))

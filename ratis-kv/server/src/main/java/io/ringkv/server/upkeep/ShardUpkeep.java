@@ -1,15 +1,16 @@
 package io.ringkv.server.upkeep;
 
+import io.ringkv.auth.rules.Policy;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.id.GroupId;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.HoldOp;
 import io.ringkv.server.disk.DiskWatch;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.ShardMapSource;
+import io.ringkv.server.lock.LockQueues;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.HistoryQueries;
@@ -19,10 +20,12 @@ import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.history.HistoryLog;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,14 +47,46 @@ public final class ShardUpkeep implements AutoCloseable {
         CompletableFuture<Boolean> start(LedShard shard);
     }
 
-    private record Run(GroupId group, Task task) {}
+    /** The tasks of a shard, which keep their state for one term of its leader. */
+    private final class Leadership {
+        final ShardReplica replica;
+        final long term;
+        final List<Task> tasks;
+        final Set<Task> running = new HashSet<>();
+
+        Leadership(ShardReplica replica) {
+            this.replica = replica;
+            this.term = replica.termIfRunning();
+            TransactionUpkeep transactions = new TransactionUpkeep(calls);
+            ExpiryUpkeep expiry = new ExpiryUpkeep(thread);
+            LeaseUpkeep leases = new LeaseUpkeep(calls, maps, expiry, thread);
+            Task deleteKeys = leases::deleteKeys;
+            this.tasks = List.of(
+                    transactions::finishCommitted,
+                    transactions::resolveOverdue,
+                    expiry::expireDue,
+                    shard -> leases.findEnded(shard, () -> run(this, List.of(deleteKeys))),
+                    deleteKeys,
+                    new LeaseRightsUpkeep(calls, policies, thread)::enforce,
+                    ShardUpkeep.this::trim,
+                    ShardUpkeep::endHold,
+                    ShardUpkeep::purge);
+        }
+
+        boolean hasEnded() {
+            return !replica.serving() || replica.termIfRunning() != term;
+        }
+    }
 
     private final ReplicaHost host;
     private final ShardLogEntries entries;
     private final DiskWatch disk;
     private final ScheduledThreadPoolExecutor thread = Threads.timer("server-upkeep");
-    private final List<Task> tasks;
-    private final Set<Run> running = ConcurrentHashMap.newKeySet();
+    private final ShardMapSource maps;
+    private final Supplier<ShardCalls> calls;
+    private final LockQueues locks;
+    private final Supplier<Policy> policies;
+    private final Map<ShardReplica, Leadership> leaderships = new HashMap<>();
 
     /**
      * Starts the thread.
@@ -63,57 +98,59 @@ public final class ShardUpkeep implements AutoCloseable {
             ShardLogEntries entries,
             DiskWatch disk,
             ShardMapSource maps,
-            Supplier<ShardCalls> calls) {
+            Supplier<ShardCalls> calls,
+            LockQueues locks,
+            Supplier<Policy> policies) {
         this.host = host;
         this.entries = entries;
         this.disk = disk;
-        TransactionUpkeep transactions = new TransactionUpkeep(calls);
-        ExpiryUpkeep expiry = new ExpiryUpkeep(calls, maps, thread);
-        this.tasks = List.of(
-                transactions::finishCommitted,
-                transactions::resolveOverdue,
-                expiry::expireDue,
-                expiry::expireLeased,
-                this::trim,
-                ShardUpkeep::endHold,
-                ShardUpkeep::purge);
+        this.maps = maps;
+        this.calls = calls;
+        this.locks = locks;
+        this.policies = policies;
         Threads.repeat(thread, this::tick, TICK_MILLIS);
     }
 
     private void tick() {
-        host.replicas().forEach(replica -> run(replica, tasks));
+        leaderships.values().removeIf(Leadership::hasEnded);
+        host.replicas().stream()
+                .filter(ShardReplica::serving)
+                .map(replica -> leaderships.computeIfAbsent(replica, Leadership::new))
+                .forEach(leadership -> run(leadership, leadership.tasks));
     }
 
-    private void run(ShardReplica replica, List<Task> due) {
+    private void run(Leadership leadership, List<Task> due) {
+        ShardReplica replica = leadership.replica;
         try {
             ShardReader reader = replica.reader();
-            ShardMeta meta = replica.serving() ? reader.meta() : null;
+            ShardMeta meta = leadership.hasEnded() ? null : reader.meta();
             if (meta == null) {
                 return;
             }
-            LedShard shard = new LedShard(replica, reader, meta, reader.summary(), replica.shardTimeMillis(), entries);
+            LedShard shard = new LedShard(
+                    replica, reader, meta, reader.summary(), replica.shardTimeMillis(), entries, locks.of(replica));
             if (shard.summary().counts().records() > 0) {
-                due.forEach(task -> start(shard, new Run(replica.group(), task)));
+                due.forEach(task -> start(shard, leadership, task));
             }
         } catch (EngineClosedException | RingKvException stopping) {
             LOG.debug("event=upkeep-skipped shard={}", replica.shard(), stopping);
         }
     }
 
-    private void start(LedShard shard, Run run) {
-        CompletableFuture<Boolean> started = running.contains(run) ? null : run.task.start(shard);
+    private void start(LedShard shard, Leadership leadership, Task task) {
+        CompletableFuture<Boolean> started = leadership.running.contains(task) ? null : task.start(shard);
         if (started != null) {
-            running.add(run);
+            leadership.running.add(task);
             var unused = started.whenCompleteAsync(
                     (more, failure) -> {
-                        running.remove(run);
+                        leadership.running.remove(task);
                         if (failure != null) {
                             LOG.debug(
                                     "event=upkeep-failed shard={}",
                                     shard.replica().shard(),
                                     failure);
                         } else if (more) {
-                            run(shard.replica(), List.of(run.task));
+                            run(leadership, List.of(task));
                         }
                     },
                     thread);

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class TransactionUpkeep {
     static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-    /** A live client commits much sooner. A slower one is aborted, and tries again. */
+    /** An older part is resolved, unless its client is known to be alive. A split or backup waits for no client. */
     private static final long OVERDUE_MILLIS = 1_000;
 
     private final Supplier<ShardCalls> calls;
@@ -78,6 +78,8 @@ final class TransactionUpkeep {
     CompletableFuture<Boolean> resolveOverdue(LedShard shard) {
         List<TransactionTable.Part> overdue = shard.summary().transactions().parts().stream()
                 .filter(part -> shard.now() - part.sinceMillis() >= OVERDUE_MILLIS)
+                .filter(part -> shard.summary().control().getHold() != 0
+                        || !shard.locks().isCommitting(part.id()))
                 .toList();
         return overdue.isEmpty()
                 ? null

@@ -102,7 +102,10 @@ public final class FrontendHarness implements AutoCloseable {
                 settings,
                 new FrontendMetrics(meters),
                 clock,
-                disk));
+                disk,
+                () -> {
+                    throw new IllegalStateException("These tests use no leases.");
+                }));
         service.setState(ServingState.SERVING);
         server = listen();
         timer.runEvery(settings.heartbeatMillis(), service::tick);

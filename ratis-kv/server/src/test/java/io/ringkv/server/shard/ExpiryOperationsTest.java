@@ -25,6 +25,7 @@ import io.ringkv.rpc.TxnId;
 import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.proto.RestoreMarkOp;
 import io.ringkv.server.query.ExpiryQueries;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -36,13 +37,13 @@ class ExpiryOperationsTest {
     /** What a leader would propose at this time. */
     private ExpireKeysOp dueAt(long millis) {
         return ExpireKeysOp.newBuilder()
-                .addAllKeys(ExpiryQueries.deadlines(shard, millis).due())
+                .addAllKeys(ExpiryQueries.deadlines(shard, 0, millis).due())
                 .build();
     }
 
     private ExpireKeysOp keysOf(ByteString lease) {
         return ExpireKeysOp.newBuilder()
-                .addAllKeys(ExpiryQueries.keysOf(shard, List.of(lease)))
+                .addAllKeys(ExpiryQueries.keysOf(shard, List.of(lease)).getOrDefault(lease, List.of()))
                 .addEndedLeases(lease)
                 .build();
     }
@@ -64,7 +65,7 @@ class ExpiryOperationsTest {
     }
 
     private int living(LeasesOp.Builder operation) {
-        return ((LeasesResult) Objects.requireNonNull(ExpiryQueries.leases(shard, operation.build(), 0, id -> true)
+        return ((LeasesResult) Objects.requireNonNull(ExpiryQueries.leases(shard, operation.build(), 0, 1, id -> true)
                         .body()))
                 .getLeasesCount();
     }
@@ -152,8 +153,14 @@ class ExpiryOperationsTest {
                 write("gone", "1").setLease(ended),
                 write("moved", "1").setLease(ended),
                 write("kept", "1").setLease(other));
-        assertThat(ExpiryQueries.attachedLeases(shard, ByteString.EMPTY)).containsExactly(ended, other);
-        assertThat(ExpiryQueries.attachedLeases(shard, ended)).containsExactly(other);
+        assertThat(ExpiryQueries.attachments(shard, new byte[0]).stream()
+                        .map(ExpiryIndex::leaseOf)
+                        .distinct()
+                        .toList())
+                .containsExactly(ended, other);
+        assertThat(ExpiryQueries.attachments(shard, ExpiryIndex.byLease(ended, new byte[] {-1})).stream()
+                        .map(ExpiryIndex::leaseOf))
+                .containsExactly(other);
         shard.send(REVOKE, of(ended));
         ExpireKeysOp expire = keysOf(ended);
         shard.txn(write("moved", "2").setLease(other));

@@ -213,7 +213,7 @@ class HistoryTest {
                         EXPIRE_KEYS,
                         ExpireKeysOp.newBuilder()
                                 .addAllKeys(
-                                        ExpiryQueries.deadlines(shard, 2_000).due())
+                                        ExpiryQueries.deadlines(shard, 0, 2_000).due())
                                 .build());
         shard.put("k", "3");
         List<String> newestFirst = new ArrayList<>(events(start));

@@ -42,6 +42,7 @@ import io.ringkv.server.proto.TrimOp;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.query.SplitQueries;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
 import io.ringkv.server.shard.split.ChangedKeys;
 import io.ringkv.server.shard.split.ChildState;
 import io.ringkv.server.split.ChildCopy;
@@ -186,13 +187,16 @@ class SplitOperationsTest {
         List<ByteString> everything = parent.fixture.records().keySet().stream()
                 .map(ByteString::copyFrom)
                 .toList();
-        assertThat(ExpiryQueries.deadlines(parent, MINUTE).due()).hasSize(2);
+        assertThat(ExpiryQueries.deadlines(parent, 0, MINUTE).due()).hasSize(2);
         parent.at(30 * MINUTE)
                 .send(
                         EXPIRE_KEYS,
                         ExpireKeysOp.newBuilder()
                                 .addAllKeys(everything)
-                                .addAllEndedLeases(ExpiryQueries.attachedLeases(parent, ByteString.EMPTY))
+                                .addAllEndedLeases(ExpiryQueries.attachments(parent, new byte[0]).stream()
+                                        .map(ExpiryIndex::leaseOf)
+                                        .distinct()
+                                        .toList())
                                 .build());
         parent.at(120 * MINUTE).send(TRIM, TrimOp.getDefaultInstance());
         assertThat(parent.send(
@@ -361,11 +365,11 @@ class SplitOperationsTest {
     void aListOfLeasesIsRefusedIfTheShardHasGivenSomeAway() {
         fill();
         LeasesOp all = LeasesOp.newBuilder().setRange(Level2Shard.RING).build();
-        assertThat(ExpiryQueries.leases(parent, all, 0, id -> true).code()).isEqualTo(ErrorCode.OK);
+        assertThat(ExpiryQueries.leases(parent, all, 0, 1, id -> true).code()).isEqualTo(ErrorCode.OK);
 
         parent.send(SPLIT_BEGIN, prepareSplit());
 
-        assertThat(ExpiryQueries.leases(parent, all, 0, id -> true).code()).isEqualTo(ErrorCode.RANGE_CHANGED);
+        assertThat(ExpiryQueries.leases(parent, all, 0, 1, id -> true).code()).isEqualTo(ErrorCode.RANGE_CHANGED);
     }
 
     private RestoreMarkOp.Builder mark(TokenRange published, long rangeEpoch) {

@@ -101,6 +101,14 @@ final class AccessMatrixIT {
             TXN ADMIN TxnOp writes { item { put { key: 'app/k' } } lease: '0123456789abcdef' }
             PREPARE WRITER PrepareOp checks { key: 'app/p' mod_revision: 99 } writes { item { delete { key: 'app/p' } } } id { home: 2 session: 1 sequence: 1 }
             PREPARE ADMIN PrepareOp checks { key: 'other' mod_revision: 99 } id { home: 2 session: 1 sequence: 1 }
+            CLAIM READER ClaimOp shared: 'app/c'
+            CLAIM WRITER ClaimOp exclusive: 'app/d'
+            CLAIM ADMIN ClaimOp shared: 'other/c'
+            CLAIM USER ClaimOp
+            SET_EXPIRY WRITER SetExpiryOp key: 'app/none' ttl_millis: 5000
+            SET_EXPIRY ADMIN SetExpiryOp key: 'app/none' lease: '0123456789abcdef'
+            FORBID_RENEWAL MEMBER LeaseOp lease: '0123456789abcdef'
+            LEASES ADMIN LeasesOp ended_since { }
             COMMIT USER FinishOp
             ABORT USER FinishOp
             DECIDE MEMBER DecideOp id { home: 1 session: 1 sequence: 1 }

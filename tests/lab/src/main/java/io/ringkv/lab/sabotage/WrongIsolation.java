@@ -101,7 +101,9 @@ final class WrongIsolation {
                                 summary.control(),
                                 summary.counts(),
                                 summary.lastDeleteRevision(),
-                                withoutLocks(summary.transactions()))
+                                withoutLocks(summary.transactions()),
+                                summary.attachedLeases(),
+                                summary.endedLeases())
                         : summary;
             }
         };
@@ -202,7 +204,13 @@ final class WrongIsolation {
             @Override
             public ShardSummary summary() {
                 ShardSummary summary = super.summary();
-                return new ShardSummary(summary.control(), summary.counts(), 0, summary.transactions());
+                return new ShardSummary(
+                        summary.control(),
+                        summary.counts(),
+                        0,
+                        summary.transactions(),
+                        summary.attachedLeases(),
+                        summary.endedLeases());
             }
         };
     }

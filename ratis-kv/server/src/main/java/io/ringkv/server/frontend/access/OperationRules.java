@@ -12,15 +12,15 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.ClaimOp;
 import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
-import io.ringkv.rpc.TxnCheck;
-import io.ringkv.rpc.TxnOp;
-import io.ringkv.rpc.TxnWrite;
+import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.VersionsOp;
+import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.codec.ScanFields;
@@ -60,14 +60,9 @@ public final class OperationRules {
             case OPERATION_TYPE_BATCH ->
                 keys(true, true) == null ? null : items(parse(BatchOp.parser()).getItemsList());
             case OPERATION_TYPE_IDEMPOTENT -> idempotent();
-            case OPERATION_TYPE_TXN ->
-                transaction(
-                        message(TxnOp.class).getChecksList(),
-                        message(TxnOp.class).getWritesList());
-            case OPERATION_TYPE_PREPARE ->
-                transaction(
-                        message(PrepareOp.class).getChecksList(),
-                        message(PrepareOp.class).getWritesList());
+            case OPERATION_TYPE_TXN, OPERATION_TYPE_PREPARE -> transaction(Objects.requireNonNull(body.parsed()));
+            case OPERATION_TYPE_CLAIM -> claim(message(ClaimOp.class));
+            case OPERATION_TYPE_SET_EXPIRY -> setExpiry(message(SetExpiryOp.class));
             // The id of a transaction contains that of a session, which cannot be guessed.
             case OPERATION_TYPE_COMMIT, OPERATION_TYPE_ABORT -> null;
             case OPERATION_TYPE_CHANGES -> changes(message(ChangesOp.class));
@@ -79,7 +74,7 @@ public final class OperationRules {
             case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE ->
                 lease(message(LeaseOp.class).getLease());
             // A list leaves out the leases of others. A lookup by id reveals only the TTL.
-            case OPERATION_TYPE_LEASES -> null;
+            case OPERATION_TYPE_LEASES -> message(LeasesOp.class).hasEndedSince() ? admin() : null;
             case OPERATION_TYPE_SCAN, OPERATION_TYPE_SCAN_AT -> range(body.scan());
             // Ownership keeps a user to its own sessions.
             case OPERATION_TYPE_OPEN, OPERATION_TYPE_CLOSE, OPERATION_TYPE_RESOLVE -> null;
@@ -94,6 +89,8 @@ public final class OperationRules {
                     OPERATION_TYPE_MERGE_ABSORB,
                     OPERATION_TYPE_DECIDE,
                     OPERATION_TYPE_FORGET,
+                    OPERATION_TYPE_REJECT,
+                    OPERATION_TYPE_FORBID_RENEWAL,
                     OPERATION_TYPE_EXPIRE_KEYS,
                     OPERATION_TYPE_TRIM,
                     OPERATION_TYPE_PURGE,
@@ -138,12 +135,22 @@ public final class OperationRules {
         };
     }
 
-    private @Nullable String transaction(List<TxnCheck> checks, List<TxnWrite> writes) {
+    private @Nullable String transaction(MessageBody transaction) {
         return first(Stream.concat(
-                checks.stream().map(check -> key(check.getKey(), true, false)),
-                writes.stream()
+                transaction.checks().stream().map(check -> key(check.getKey(), true, false)),
+                transaction.writes().stream()
                         .flatMap(write ->
                                 Stream.of(item(write.getItem()), write.hasLease() ? lease(write.getLease()) : null))));
+    }
+
+    private @Nullable String claim(ClaimOp claim) {
+        return first(Stream.concat(
+                claim.getSharedList().stream().map(key -> key(key, true, false)),
+                claim.getExclusiveList().stream().map(key -> key(key, false, true))));
+    }
+
+    private @Nullable String setExpiry(SetExpiryOp set) {
+        return first(Stream.of(key(set.getKey(), false, true), set.hasLease() ? lease(set.getLease()) : null));
     }
 
     private @Nullable String lease(ByteString lease) {

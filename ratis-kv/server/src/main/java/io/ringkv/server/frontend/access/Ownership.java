@@ -78,8 +78,12 @@ public final class Ownership {
 
     /** Whether a user may renew, revoke, list or attach keys to a lease. */
     public static boolean mayUse(Rights rights, ByteString lease) {
-        return rights.meets(Requirement.ADMIN)
-                || lease.asReadOnlyByteBuffer().slice().getInt(Integer.BYTES) == AccessChanges.tag(rights.user());
+        return rights.meets(Requirement.ADMIN) || tagOf(lease) == AccessChanges.tag(rights.user());
+    }
+
+    /** The tag of the user to whom a lease was granted. */
+    public static int tagOf(ByteString lease) {
+        return lease.asReadOnlyByteBuffer().slice().getInt(Integer.BYTES);
     }
 
     /** Where the content of a field begins. Whoever repeats the field only loses the use of what it creates. */

@@ -144,6 +144,10 @@ public final class FrameReader {
             case 14 << 3 -> header.minimumRevision = in.readUInt64();
             case 30 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED ->
                 header.onBehalfOf = OnBehalfOf.parseFrom(in.readByteArray());
+            case 19 << 3 | WireFormat.WIRETYPE_FIXED64 -> header.claim = in.readFixed64();
+            case 20 << 3 ->
+                header.holdMillis =
+                        Math.min(Limits.MAX_REQUEST_TIMEOUT_MILLIS, Integer.toUnsignedLong(in.readUInt32()));
             case 15 << 3 -> header.keyspace = in.readUInt64();
             case 17 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED -> header.hasRequestKey = in.readByteArray().length > 0;
             default -> skip(tag);

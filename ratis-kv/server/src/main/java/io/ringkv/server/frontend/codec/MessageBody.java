@@ -14,6 +14,7 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.ChangesOp;
+import io.ringkv.rpc.ClaimOp;
 import io.ringkv.rpc.DecideOp;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
@@ -27,6 +28,7 @@ import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.ScanAtOp;
+import io.ringkv.rpc.SetExpiryOp;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
@@ -93,7 +95,9 @@ public record MessageBody(
                 LimitChecks.checkLeaseMillis(grant.getTtlMillis());
                 yield toToken(grant, List.of(new Token(grant.getToken())), true);
             }
-            case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE -> {
+            case OPERATION_TYPE_CLAIM -> claim(body.parse(ClaimOp.parser()));
+            case OPERATION_TYPE_SET_EXPIRY -> setExpiry(body.parse(SetExpiryOp.parser()), body);
+            case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE, OPERATION_TYPE_FORBID_RENEWAL -> {
                 LeaseOp lease = body.parse(LeaseOp.parser());
                 yield toToken(lease, List.of(body.tokenOfLease(lease.getLease())), false);
             }
@@ -110,6 +114,38 @@ public record MessageBody(
             }
             default -> null;
         };
+    }
+
+    /** The checks of a TXN or PREPARE; none for other operations. */
+    public List<TxnCheck> checks() {
+        if (message instanceof PrepareOp prepare) {
+            return prepare.getChecksList();
+        }
+        return message instanceof TxnOp txn ? txn.getChecksList() : List.of();
+    }
+
+    /** The writes of a TXN or PREPARE; none for other operations. */
+    public List<TxnWrite> writes() {
+        if (message instanceof PrepareOp prepare) {
+            return prepare.getWritesList();
+        }
+        return message instanceof TxnOp txn ? txn.getWritesList() : List.of();
+    }
+
+    private static MessageBody claim(ClaimOp claim) {
+        LimitChecks.checkTransaction(claim.getSharedCount() + claim.getExclusiveCount(), 0, 0);
+        claim.getSharedList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
+        claim.getExclusiveList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
+        return toShard(claim);
+    }
+
+    private static MessageBody setExpiry(SetExpiryOp set, Source body) {
+        if (set.hasTtlMillis()) {
+            LimitChecks.checkTtlMillis(set.getTtlMillis());
+        } else if (set.hasLease()) {
+            body.checkLease(set.getLease());
+        }
+        return toToken(set, List.of(tokenOfKey(set.getKey())), false);
     }
 
     private static MessageBody load(LoadOp load) {

@@ -28,6 +28,8 @@ public final class RequestHeader {
     public int consistency;
     public long minimumRevision;
     public long keyspace;
+    public long claim;
+    public long holdMillis;
     public boolean hasRequestKey;
     public @Nullable OnBehalfOf onBehalfOf;
 

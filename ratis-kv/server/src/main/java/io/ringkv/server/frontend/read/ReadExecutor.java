@@ -102,7 +102,7 @@ public final class ReadExecutor {
 
     /** Answers a read from the heap or queues it, now or as soon as its client has room for the result. */
     void run(ReadRequest read) {
-        if (!isDue(read)) {
+        if (read.exchange().awaitsClaim(context.locks(), read.replica(), read::serve) || !isDue(read)) {
             return;
         }
         if (isHeavy(read)) {
@@ -247,6 +247,7 @@ public final class ReadExecutor {
                     ? answer
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));
         } catch (KeyLockedException e) {
+            exchange.metLock(context.locks().of(read.replica()), e.lock());
             read.awaitedLock = e.lock();
             return EncodedReply.of(
                     Refusal.of(ErrorCode.LOCKED, "A transaction that is committing has locked a key of the read"));

@@ -132,10 +132,12 @@ final class StoreRead {
             return view -> HistoryQueries.versions(view, versions);
         }
         long now = read.replica().shardTimeMillis();
+        long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
         return view -> ExpiryQueries.leases(
                 view,
                 (LeasesOp) operation,
                 now,
+                term,
                 id -> Ownership.mayUse(read.exchange().rights(), id));
     }
 

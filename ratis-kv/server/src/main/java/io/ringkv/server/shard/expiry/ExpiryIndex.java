@@ -65,6 +65,9 @@ public final class ExpiryIndex {
         }
         if (to != null) {
             changes.set(to, PRESENT);
+            if (to[1] == BY_LEASE) {
+                changes.state().attachedLeases().add(leaseOf(to));
+            }
         }
     }
 

@@ -4,9 +4,15 @@ import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.BatchItem;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.PutOp;
+import io.ringkv.rpc.SetExpiryOp;
+import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.ExpireKeysOp;
@@ -16,20 +22,30 @@ import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.EntryChanges;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.OperationOutcome;
+import io.ringkv.server.shard.StagedWrites;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies GRANT, RENEW, REVOKE and EXPIRE_KEYS.
+ * Applies the operations on leases and TTLs.
  *
  * <p>Invariants: a key or lease is deleted only if the deadline that it has <em>now</em> has passed, so a late proposal
  * cannot expire what was renewed. An ended lease never returns, because its id contains the revision of its grant.
  */
 public final class ExpiryOperations {
+    /** A small SET_EXPIRY copies a whole value, and the changes of an entry are all on the heap at once. */
+    private static final long REWRITTEN_BYTES_MAX = 8 << 20;
+
     private final EntryChanges changes;
+    private long rewrittenBytes;
 
     public ExpiryOperations(EntryChanges changes) {
         this.changes = changes;
+    }
+
+    public void beginEntry() {
+        rewrittenBytes = 0;
     }
 
     /** The internal key of a lease. */
@@ -69,8 +85,8 @@ public final class ExpiryOperations {
         return OperationOutcome.ok(revision, token.bits());
     }
 
-    /** Renews or revokes a lease. */
-    public OperationOutcome change(LeaseOp operation, boolean renew) {
+    /** Applies RENEW, REVOKE or FORBID_RENEWAL. */
+    public OperationOutcome change(LeaseOp operation, Opcode type) {
         ByteString id = operation.getLease();
         if (id.size() != Limits.LEASE_ID_BYTES) {
             return OperationOutcome.of(ErrorCode.INVALID_ARGUMENT);
@@ -83,24 +99,66 @@ public final class ExpiryOperations {
             return OperationOutcome.of(ErrorCode.LEASE_ENDED);
         }
         LeaseRecord lease = Protobuf.stored(LeaseRecord.parser(), stored);
-        // Shard time never goes back, so neither does the deadline.
-        replace(
-                keyOf(id),
-                lease,
-                renew
-                        ? lease.toBuilder()
-                                .setDeadlineMillis(changes.now() + lease.getTtlMillis())
-                                .build()
-                        : null);
+        if (type == Opcode.REVOKE) {
+            replace(keyOf(id), lease, null);
+        } else if (type == Opcode.FORBID_RENEWAL) {
+            replace(
+                    keyOf(id),
+                    lease,
+                    lease.toBuilder().setRenewalForbidden(true).build());
+        } else if (lease.getRenewalForbidden()) {
+            return OperationOutcome.of(ErrorCode.PERMISSION_DENIED);
+        } else {
+            // Shard time never goes back, so neither does the deadline.
+            replace(
+                    keyOf(id),
+                    lease,
+                    lease.toBuilder()
+                            .setDeadlineMillis(changes.now() + lease.getTtlMillis())
+                            .build());
+        }
         return OperationOutcome.ok(0, lease.getTtlMillis());
     }
 
     private void replace(byte[] key, @Nullable LeaseRecord before, @Nullable LeaseRecord after) {
         changes.set(key, after == null ? ChangeSet.tombstone() : after.toByteArray());
+        if (after == null) {
+            changes.state().endedLeases().add(ByteString.copyFrom(InternalKey.userKey(key)));
+        }
         ExpiryIndex.move(
                 changes,
                 before == null ? null : ExpiryIndex.byDeadline(before.getDeadlineMillis(), key),
                 after == null ? null : ExpiryIndex.byDeadline(after.getDeadlineMillis(), key));
+    }
+
+    /** Applies SET_EXPIRY. It is a change of the key, so that transactions and watches notice it. */
+    public OperationOutcome set(SetExpiryOp operation) {
+        byte[] key = InternalKey.data(operation.getKey());
+        if (!changes.owns(key)) {
+            return OperationOutcome.of(ErrorCode.NOT_RESPONSIBLE);
+        }
+        if (changes.isLocked(key)) {
+            return OperationOutcome.of(ErrorCode.LOCKED);
+        }
+        byte[] stored = changes.record(key);
+        if (stored == null) {
+            return OperationOutcome.ok(0, 0);
+        }
+        Entry entry = DataRecord.parse(stored).toEntry(InternalKey.userKey(key), true);
+        TxnWrite.Builder write = TxnWrite.newBuilder()
+                .setItem(BatchItem.newBuilder()
+                        .setPut(PutOp.newBuilder().setKey(entry.getKey()).setValue(entry.getValue())));
+        if (operation.hasTtlMillis()) {
+            write.setTtlMillis(operation.getTtlMillis());
+        } else if (operation.hasLease()) {
+            write.setLease(operation.getLease());
+        } else if (entry.getExpiresAt() == 0 && entry.getLease().isEmpty()) {
+            return OperationOutcome.ok(0, 0);
+        }
+        rewrittenBytes += stored.length;
+        return rewrittenBytes > REWRITTEN_BYTES_MAX
+                ? OperationOutcome.of(ErrorCode.OVERLOADED)
+                : new StagedWrites(changes, List.of(write.build())).apply();
     }
 
     /** Deletes those of the keys and leases that have expired. The reply's number counts them. */

@@ -17,7 +17,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * A shard's prepared parts with their locks, and the commit records of the transactions whose home it is. It is an index
  * of those records in the store, and so is rebuilt from them.
  *
- * <p>One thread applies entries. Any thread may use {@link #lockOf}, {@link #firstLock}, {@link #parts} and
- * {@link #commits}. Invariant: readers see an exclusive lock before the entry that takes it is visible, and until the
+ * <p>One thread applies entries. Any thread may read it.
+ *
+ * <p>Invariant: readers see an exclusive lock before the entry that takes it is visible, and until the
  * entry that releases it is visible.
  */
 public final class TransactionTable {
@@ -52,8 +52,8 @@ public final class TransactionTable {
 
     private final Map<byte[], Part> parts = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final Map<byte[], CommitRecord> commits = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final Map<byte[], Long> writers = new TreeMap<>(Arrays::compareUnsigned);
-    private final Map<byte[], Integer> readers = new TreeMap<>(Arrays::compareUnsigned);
+    private final Map<byte[], Long> writers = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final Map<byte[], Integer> readers = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final NavigableMap<byte[], Long> visible = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final List<byte[]> released = new ArrayList<>();
     private long bytes;
@@ -125,7 +125,7 @@ public final class TransactionTable {
         return isWriteLocked(dataKey) || readers.containsKey(dataKey);
     }
 
-    boolean isWriteLocked(byte[] dataKey) {
+    public boolean isWriteLocked(byte[] dataKey) {
         return writers.containsKey(dataKey);
     }
 
@@ -134,8 +134,7 @@ public final class TransactionTable {
         return bytes;
     }
 
-    @Nullable
-    Part part(TxnId id) {
+    public @Nullable Part part(TxnId id) {
         return parts.get(keyOf(InternalKey.INTENT, id));
     }
 

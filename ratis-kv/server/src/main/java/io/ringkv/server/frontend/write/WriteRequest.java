@@ -1,0 +1,248 @@
+package io.ringkv.server.frontend.write;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.ErrorFamily;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.Opcode;
+import io.ringkv.rpc.PrepareOp;
+import io.ringkv.rpc.TxnOp;
+import io.ringkv.rpc.TxnPart;
+import io.ringkv.server.batch.PendingWrite;
+import io.ringkv.server.batch.ReplyTarget;
+import io.ringkv.server.batch.ShardBatcher;
+import io.ringkv.server.batch.WriteOperation;
+import io.ringkv.server.frontend.Exchange;
+import io.ringkv.server.frontend.FrontendContext;
+import io.ringkv.server.frontend.Refusal;
+import io.ringkv.server.frontend.ReplySink;
+import io.ringkv.server.frontend.codec.EncodedReply;
+import io.ringkv.server.frontend.codec.MessageBody;
+import io.ringkv.server.frontend.codec.OperationBody;
+import io.ringkv.server.lock.Claims;
+import io.ringkv.server.lock.LockMode;
+import io.ringkv.server.lock.LockQueue;
+import io.ringkv.server.proto.RejectOp;
+import io.ringkv.server.shard.OperationOutcome;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An admitted client write on its way through the lease check and the lock queue to the batcher. One thread handles it at a time.
+ *
+ * <p>Invariant: a write with a sequence number gets a final answer only from the log. The leader cannot know whether an earlier
+ * attempt was applied, so it logs a rejection in place of a write that it refuses for good.
+ */
+public final class WriteRequest {
+    static final Refusal STILL_LOCKED =
+            Refusal.of(ErrorCode.LOCKED, "Other requests have a key of this one, or are ahead of it in the queue");
+
+    /** Feature level 2 has no REJECT, but it answers a TXN with a part and without an id with TXN_CONFLICT. */
+    private static final TxnOp CONFLICT_AT_LEVEL_2 =
+            TxnOp.newBuilder().addParts(TxnPart.getDefaultInstance()).build();
+
+    private final Exchange exchange;
+    private final WriteOperation operation;
+    private final OperationBody body;
+    private final ShardBatcher batcher;
+    private final int level;
+    private final FrontendContext context;
+    private final LockQueue locks;
+
+    /** @param level the shard's feature level */
+    public WriteRequest(
+            Exchange exchange,
+            WriteOperation operation,
+            OperationBody body,
+            ShardBatcher batcher,
+            int level,
+            FrontendContext context) {
+        this.exchange = exchange;
+        this.operation = operation;
+        this.body = body;
+        this.batcher = batcher;
+        this.level = level;
+        this.context = context;
+        this.locks = context.locks().of(batcher.replica());
+    }
+
+    /** Takes over the write: it will be answered. */
+    public void start(LeaseCheck leases) {
+        if (!RequestKeys.usesKeys(operation.type())) {
+            batcher.offer(new Proposal(operation, () -> {}));
+            return;
+        }
+        MessageBody parsed = body.parsed();
+        CompletableFuture<ErrorCode> checked = parsed == null || level < Opcode.REJECT.firstLevel()
+                ? null
+                : leases.start(parsed, batcher.replica().reader());
+        if (checked == null) {
+            propose();
+            return;
+        }
+        var unused = checked.whenComplete((code, failure) -> {
+            if (failure != null) {
+                refuseNow(Refusal.of(
+                        ErrorCode.UNAVAILABLE,
+                        "The server cannot check the lease of the write: "
+                                + Futures.cause(failure).getMessage()));
+            } else if (code != ErrorCode.OK) {
+                reject(code);
+            } else {
+                propose();
+            }
+        });
+    }
+
+    private void propose() {
+        if (locks.beginUncontended()) {
+            batcher.offer(new Proposal(operation, locks::endUncontended));
+            return;
+        }
+        Map<ByteString, LockMode> keys = RequestKeys.of(body, operation.type() == Opcode.PREPARE);
+        LockQueue.Place place = locks.tryPass(mayWait() ? keys : locks.claims().uncovered(claim(), keys));
+        if (place != null) {
+            batcher.offer(new Proposal(operation, place::leave));
+        } else if (mayWait()) {
+            awaitTurn();
+        } else {
+            reject(ErrorCode.TXN_CONFLICT);
+        }
+    }
+
+    /** A request that holds locks or claims never waits, so no wait is part of a cycle. */
+    private boolean mayWait() {
+        return !(operation.type() == Opcode.TXN && exchange.request().claim != 0)
+                && !RequestKeys.isOptimistic(operation.type(), body);
+    }
+
+    private void awaitTurn() {
+        // Answering before the deadline tells the client the cause.
+        long now = context.clock().nanos();
+        long until = now + (exchange.deadlineNanos() - now) / 10 * 9;
+        LockQueue.Place place = locks.join(
+                RequestKeys.of(body, false),
+                exchange.request().heldBytes(),
+                () -> until - context.clock().nanos() <= 0
+                        || !exchange.sink().isOpen()
+                        || !batcher.replica().serving());
+        place.onTurn(granted -> {
+            if (granted) {
+                batcher.offer(new Proposal(operation, place::leave));
+            } else {
+                refuseNow(STILL_LOCKED);
+            }
+        });
+    }
+
+    private void reject(ErrorCode code) {
+        if (!operation.type().isWrite()) {
+            commitEnded(code);
+            refuseNow(Refusal.of(code, code.meaning()));
+            return;
+        }
+        RejectOp.Builder rejection = RejectOp.newBuilder().setCode(code.number());
+        if (operation.type() == Opcode.IDEMPOTENT) {
+            rejection.setIdempotent(
+                    ByteString.copyFrom(operation.frame(), operation.bodyOffset(), operation.bodyLength()));
+        }
+        batcher.offer(new Proposal(
+                level < Opcode.REJECT.firstLevel()
+                        ? operation.replacedBy(Opcode.TXN, CONFLICT_AT_LEVEL_2.toByteArray())
+                        : operation.replacedBy(Opcode.REJECT, rejection.build().toByteArray()),
+                () -> {}));
+    }
+
+    private void refuseNow(Refusal refusal) {
+        exchange.answer(EncodedReply.of(refusal), context.clock().nanos());
+        exchange.sink().flush();
+    }
+
+    /** Whether the client is of release 0.2, which knows no claims. */
+    private boolean cannotClaim() {
+        return exchange.request().holdMillis == 0;
+    }
+
+    private Claims.Id claim() {
+        return cannotClaim()
+                ? new Claims.Id(exchange.sink().client(), RequestKeys.fingerprint(body))
+                : exchange.claim();
+    }
+
+    /** Updates the queue when a TXN or PREPARE has its outcome. */
+    private void commitEnded(ErrorCode code) {
+        ReplySink sink = exchange.sink();
+        if (code == ErrorCode.OK && Objects.requireNonNull(body.parsed()).message() instanceof PrepareOp prepare) {
+            NanoClock clock = context.clock();
+            long until = clock.nanos() + TimeUnit.MILLISECONDS.toNanos(exchange.request().holdMillis);
+            locks.prepared(prepare.getId(), () -> sink.isAlive() && until - clock.nanos() > 0);
+        }
+        if (code == ErrorCode.TXN_CONFLICT && cannotClaim()) {
+            locks.claims()
+                    .conflicted(
+                            claim(),
+                            RequestKeys.of(body, true),
+                            exchange.request().heldBytes(),
+                            sink::isAlive);
+        } else {
+            locks.claims().release(claim());
+        }
+    }
+
+    /** One pass through the batcher. */
+    private final class Proposal extends PendingWrite {
+        private final Runnable leaveQueue;
+
+        Proposal(WriteOperation logged, Runnable leaveQueue) {
+            super(logged, exchange.deadlineNanos());
+            this.leaveQueue = leaveQueue;
+        }
+
+        @Override
+        protected Object client() {
+            return exchange.sink().client();
+        }
+
+        @Override
+        protected ReplyTarget replyTarget() {
+            return exchange.sink();
+        }
+
+        @Override
+        protected void complete(OperationOutcome outcome, long revision) {
+            leaveQueue.run();
+            if (!mayWait()) {
+                commitEnded(outcome.code());
+            } else if (outcome.code() == ErrorCode.LOCKED && RequestKeys.usesKeys(operation.type())) {
+                awaitTurn();
+                return;
+            }
+            EncodedReply answer = EncodedReply.of(outcome);
+            if (outcome.code() != ErrorCode.OK || outcome.revision() == 0) {
+                answer.withRevisionSeen(revision);
+            }
+            if (!exchange.sink().hasRoom()) {
+                // The client is not reading. The record of a failed condition may be large, and duplicates omit it too.
+                answer.dropOptionalBody();
+            }
+            exchange.answer(answer, context.clock().nanos());
+        }
+
+        @Override
+        protected void refuse(ErrorCode code, boolean notAppended, @Nullable ServerId leader, String sentence) {
+            leaveQueue.run();
+            Refusal refusal = code.family() == ErrorFamily.OVERLOADED
+                    ? Refusal.busy(code, sentence, context.settings().retryAfterMillis())
+                    : Refusal.of(code, sentence).withLeader(leader);
+            Refusal complete = notAppended ? refusal : refusal.inDoubt();
+            exchange.answer(
+                    EncodedReply.of(context.records().withRecordIfNewer(complete, exchange.request())),
+                    context.clock().nanos());
+        }
+    }
+}

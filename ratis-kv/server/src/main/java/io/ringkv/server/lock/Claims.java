@@ -1,0 +1,125 @@
+package io.ringkv.server.lock;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.time.NanoClock;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The claims on one shard. A claim is a place in the {@link LockQueue} that a transaction keeps while it reads and commits.
+ * Clients of release 0.2 cannot ask for one, so the leader makes a claim for a transaction of theirs that keeps losing. Thread-safe.
+ */
+public final class Claims {
+    /** A transaction counts as starving when it has met conflicts for this long, with no longer gap between them. */
+    private static final long STARVING_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
+
+    /** Two attempts of a client of release 0.2, which pauses up to 200 ms before each. */
+    private static final long UNASKED_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final int LOSERS_MAX = 1_000;
+
+    private final LockQueue queue;
+    private final NanoClock clock;
+    private final Map<Id, LockQueue.Place> claims = new ConcurrentHashMap<>();
+    private final Map<Id, Conflicts> losers = new ConcurrentHashMap<>();
+    private final AtomicLong nextUnaskedNanos;
+
+    /** Names a claim among those of all clients. */
+    public record Id(Object client, long number) {}
+
+    private record Conflicts(long firstNanos, long lastNanos) {}
+
+    Claims(LockQueue queue, NanoClock clock) {
+        this.queue = queue;
+        this.clock = clock;
+        this.nextUnaskedNanos = new AtomicLong(clock.nanos());
+    }
+
+    /**
+     * Queues a claim, in place of any with this id.
+     *
+     * @param deadlineNanos until when it waits
+     * @param holdNanos how long it lasts once it is granted
+     * @param isAlive whether its client can still use it
+     */
+    public LockQueue.Place add(
+            Id id,
+            Map<ByteString, LockMode> keys,
+            long bytes,
+            long deadlineNanos,
+            long holdNanos,
+            BooleanSupplier isAlive) {
+        AtomicLong endNanos = new AtomicLong(deadlineNanos);
+        BooleanSupplier hasEnded = () -> !isAlive.getAsBoolean() || endNanos.get() - clock.nanos() <= 0;
+        LockQueue.Place place = queue.join(keys, bytes, hasEnded);
+        place.onTurn(granted -> endNanos.set(clock.nanos() + holdNanos));
+        leave(claims.put(id, place));
+        return place;
+    }
+
+    /** Returns the place of a claim, or null. */
+    public LockQueue.@Nullable Place find(Id id) {
+        return claims.get(id);
+    }
+
+    /** Returns those of the keys that the claim does not hold now. */
+    public Map<ByteString, LockMode> uncovered(Id id, Map<ByteString, LockMode> keys) {
+        LockQueue.Place place = claims.get(id);
+        if (place == null || !place.hasTurn()) {
+            return keys;
+        }
+        Map<ByteString, LockMode> rest = new HashMap<>(keys);
+        rest.entrySet().removeIf(key -> place.covers(key.getKey(), key.getValue()));
+        return rest;
+    }
+
+    public void release(Id id) {
+        losers.remove(id);
+        leave(claims.remove(id));
+    }
+
+    private static void leave(LockQueue.@Nullable Place place) {
+        if (place != null) {
+            place.leave();
+        }
+    }
+
+    /**
+     * Notes a conflict of a transaction that cannot claim its keys, and claims them for it if it is starving. The keys are idle
+     * while its client pauses, so a shard makes such claims only at intervals.
+     */
+    public void conflicted(Id id, Map<ByteString, LockMode> keys, long bytes, BooleanSupplier isAlive) {
+        long now = clock.nanos();
+        Conflicts earlier = losers.get(id);
+        if (earlier == null && losers.size() >= LOSERS_MAX) {
+            return;
+        }
+        long since = earlier == null ? now : earlier.firstNanos;
+        losers.put(id, new Conflicts(since, now));
+        long next = nextUnaskedNanos.get();
+        if (now - since >= STARVING_NANOS
+                && now - next >= 0
+                && !claims.containsKey(id)
+                && nextUnaskedNanos.compareAndSet(next, now + UNASKED_HOLD_NANOS)) {
+            add(
+                    id,
+                    keys,
+                    bytes,
+                    now + TimeUnit.MILLISECONDS.toNanos(Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS),
+                    UNASKED_HOLD_NANOS,
+                    isAlive);
+        }
+    }
+
+    void sweep() {
+        long now = clock.nanos();
+        claims.values().removeIf(LockQueue.Place::hasLeft);
+        losers.values().removeIf(conflicts -> now - conflicts.lastNanos > STARVING_NANOS);
+    }
+}

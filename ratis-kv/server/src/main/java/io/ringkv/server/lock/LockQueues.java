@@ -1,0 +1,29 @@
+package io.ringkv.server.lock;
+
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.server.replica.ShardReplica;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/** The lock queues of a server's replicas. Thread-safe; {@link #sweep} must be called every few hundred milliseconds. */
+public final class LockQueues {
+    private final NanoClock clock;
+
+    private final Map<GroupId, LockQueue> queues = new ConcurrentHashMap<>();
+
+    public LockQueues(NanoClock clock) {
+        this.clock = clock;
+    }
+
+    public LockQueue of(ShardReplica replica) {
+
+        LockQueue known = queues.get(replica.group());
+        return known != null ? known : queues.computeIfAbsent(replica.group(), first -> new LockQueue(replica, clock));
+    }
+
+    /** Ends the waits of abandoned requests, and drops the queues of closed replicas. */
+    public void sweep() {
+        queues.values().removeIf(queue -> !queue.sweep());
+    }
+}

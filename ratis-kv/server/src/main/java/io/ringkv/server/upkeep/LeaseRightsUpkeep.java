@@ -1,0 +1,91 @@
+package io.ringkv.server.upkeep;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.Policy;
+import io.ringkv.auth.rules.Rights;
+import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.Opcode;
+import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.LeaseOp;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.server.frontend.access.Ownership;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.expiry.ExpiryIndex;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forbids the renewal of a lease whose user may not write one of its keys on this shard. The lease keeps its remaining time, in
+ * which the holder of a lock learns of the loss and stops before a successor starts. Runs on the upkeep thread.
+ */
+final class LeaseRightsUpkeep {
+    /** A write that was admitted under the former rules may still be on its way, so a second sweep follows after this time. */
+    private static final long SECOND_SWEEP_MILLIS = Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS;
+
+    private final Supplier<ShardCalls> calls;
+    private final Supplier<Policy> policies;
+    private final Executor thread;
+    private final AttachmentSweep sweep = new AttachmentSweep();
+    private long rulesVersion;
+    private long secondSweepAt = Long.MAX_VALUE;
+
+    LeaseRightsUpkeep(Supplier<ShardCalls> calls, Supplier<Policy> policies, Executor thread) {
+        this.calls = calls;
+        this.policies = policies;
+        this.thread = thread;
+    }
+
+    @Nullable
+    CompletableFuture<Boolean> enforce(LedShard shard) {
+        Policy policy = policies.get();
+        if (!policy.rules().getEnabled() || shard.meta().level() < Opcode.FORBID_RENEWAL.firstLevel()) {
+            return null;
+        }
+        boolean hasChanged = policy.rules().getVersion() != rulesVersion;
+        if (hasChanged || shard.now() >= secondSweepAt) {
+            rulesVersion = policy.rules().getVersion();
+            secondSweepAt = hasChanged ? shard.now() + SECOND_SWEEP_MILLIS : Long.MAX_VALUE;
+            sweep.request();
+        }
+        List<byte[]> page = sweep.nextPage(shard);
+        if (page.isEmpty()) {
+            return null;
+        }
+        return CompletableFuture.allOf(page.stream()
+                        .filter(entry -> isForbidden(entry, policy))
+                        .map(ExpiryIndex::leaseOf)
+                        .distinct()
+                        .map(this::forbid)
+                        .toArray(CompletableFuture<?>[]::new))
+                .handleAsync(
+                        (done, failure) -> {
+                            if (failure != null) {
+                                sweep.request();
+                            }
+                            return failure == null;
+                        },
+                        thread);
+    }
+
+    /** Only an administrator can renew a lease whose user was deleted. */
+    private static boolean isForbidden(byte[] entry, Policy policy) {
+        Rights rights = policy.rightsOfTag(Ownership.tagOf(ExpiryIndex.leaseOf(entry)));
+        byte[] key = InternalKey.userKey(ExpiryIndex.targetOf(entry).toByteArray());
+        return rights != null && !rights.mayWrite(key, 0, key.length);
+    }
+
+    private CompletableFuture<Reply> forbid(ByteString lease) {
+        return calls.get()
+                .call(
+                        OperationType.OPERATION_TYPE_FORBID_RENEWAL,
+                        LeaseOp.newBuilder().setLease(lease).build(),
+                        OperationRequest.Target.key(TxnMessages.tokenOf(lease)),
+                        TransactionUpkeep.TIMEOUT);
+    }
+}
