@@ -115,6 +115,9 @@ class FrameReaderTest {
                     .as("seed %d", seed)
                     .isEqualTo(requests.get(i).toBuilder()
                             .clearPriority()
+                            .setHoldMillis((int) Math.min(
+                                    Limits.MAX_REQUEST_TIMEOUT_MILLIS,
+                                    Integer.toUnsignedLong(requests.get(i).getHoldMillis())))
                             .clearTraceId()
                             .clearRequestKey()
                             .setRequestKey(
@@ -143,6 +146,8 @@ class FrameReaderTest {
                 .setBudgetMillis(header.budgetMillis)
                 .setConsistencyValue(header.consistency)
                 .setMinimumRevision(header.minimumRevision)
+                .setClaim(header.claim)
+                .setHoldMillis((int) header.holdMillis)
                 .setKeyspace(header.keyspace)
                 .setRequestKey(header.hasRequestKey ? ByteString.copyFromUtf8("there is one") : ByteString.EMPTY)
                 .build();
