@@ -4,6 +4,9 @@ import com.google.protobuf.ByteString;
 import io.etcd.jetcd.api.Compare;
 import io.etcd.jetcd.api.KVGrpc;
 import io.etcd.jetcd.api.KeyValue;
+import io.etcd.jetcd.api.LeaseGrantRequest;
+import io.etcd.jetcd.api.LeaseGrantResponse;
+import io.etcd.jetcd.api.LeaseGrpc;
 import io.etcd.jetcd.api.MaintenanceGrpc;
 import io.etcd.jetcd.api.PutRequest;
 import io.etcd.jetcd.api.PutResponse;
@@ -18,6 +21,11 @@ import io.etcd.jetcd.api.WatchCreateRequest;
 import io.etcd.jetcd.api.WatchGrpc;
 import io.etcd.jetcd.api.WatchRequest;
 import io.etcd.jetcd.api.WatchResponse;
+import io.etcd.jetcd.api.lock.LockGrpc;
+import io.etcd.jetcd.api.lock.LockRequest;
+import io.etcd.jetcd.api.lock.LockResponse;
+import io.etcd.jetcd.api.lock.UnlockRequest;
+import io.etcd.jetcd.api.lock.UnlockResponse;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.stub.StreamObserver;
@@ -26,11 +34,13 @@ import io.ringkv.client.Bytes;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 
 /**
  * etcd, through jetcd's generated gRPC stubs on one connection to the leader. Replies are handled on the event loop,
@@ -39,10 +49,15 @@ import java.util.stream.Stream;
 final class EtcdTarget implements FeatureTarget {
     private final KVGrpc.KVStub kv;
     private final WatchGrpc.WatchStub watches;
+    private final LockGrpc.LockStub locks;
+    private final LeaseGrpc.LeaseStub leases;
+    private final Queue<Long> idleLeases = new ConcurrentLinkedQueue<>();
 
     private EtcdTarget(ManagedChannel leader) {
         kv = KVGrpc.newStub(leader);
         watches = WatchGrpc.newStub(leader);
+        locks = LockGrpc.newStub(leader);
+        leases = LeaseGrpc.newStub(leader);
     }
 
     static Target connect(List<InetSocketAddress> servers) throws IOException {
@@ -84,22 +99,23 @@ final class EtcdTarget implements FeatureTarget {
         return reply.thenAccept(response -> Target.checkFound(key, response.getKvsCount() == 1));
     }
 
-    /** Two round trips: one reads both accounts, one writes them if they are unchanged and otherwise reads them again. */
+    /** Two round trips: one reads the accounts, one writes them if they are unchanged and otherwise reads them again. */
     @Override
-    public CompletableFuture<?> transfer(Bytes from, Bytes to) {
-        List<RequestOp> reads = Stream.of(from, to)
+    public CompletableFuture<?> add(Map<Bytes, Integer> amounts) {
+        List<RequestOp> reads = amounts.keySet().stream()
                 .map(key -> RequestOp.newBuilder()
                         .setRequestRange(RangeRequest.newBuilder().setKey(of(key)))
                         .build())
                 .toList();
-        return txn(TxnRequest.newBuilder().addAllSuccess(reads)).thenCompose(read -> commit(read, reads));
+        return txn(TxnRequest.newBuilder().addAllSuccess(reads))
+                .thenCompose(read -> commit(read, reads, List.copyOf(amounts.values())));
     }
 
-    private CompletableFuture<TxnResponse> commit(TxnResponse read, List<RequestOp> reads) {
+    private CompletableFuture<TxnResponse> commit(TxnResponse read, List<RequestOp> reads, List<Integer> amounts) {
         TxnRequest.Builder request = TxnRequest.newBuilder().addAllFailure(reads);
-        for (int i = 0; i < 2; i++) {
+        for (int i = 0; i < reads.size(); i++) {
             KeyValue account = read.getResponses(i).getResponseRange().getKvs(0);
-            long balance = Long.parseLong(account.getValue().toStringUtf8()) + (i == 0 ? -1 : 1);
+            long balance = Long.parseLong(account.getValue().toStringUtf8()) + amounts.get(i);
             request.addCompare(Compare.newBuilder()
                     .setKey(account.getKey())
                     .setTarget(Compare.CompareTarget.MOD)
@@ -111,8 +127,9 @@ final class EtcdTarget implements FeatureTarget {
                             .setValue(ByteString.copyFromUtf8(Long.toString(balance)))));
         }
         return txn(request)
-                .thenCompose(reply ->
-                        reply.getSucceeded() ? CompletableFuture.completedFuture(reply) : commit(reply, reads));
+                .thenCompose(reply -> reply.getSucceeded()
+                        ? CompletableFuture.completedFuture(reply)
+                        : commit(reply, reads, amounts));
     }
 
     private CompletableFuture<TxnResponse> txn(TxnRequest.Builder request) {
@@ -121,10 +138,39 @@ final class EtcdTarget implements FeatureTarget {
         return reply;
     }
 
+    /** Uses etcd's lock service. Each waiter keeps its lease from one acquisition to the next, like a session of etcd's client. */
+    @Override
+    public CompletableFuture<?> lockAndRelease(Bytes name) {
+        return lease().thenCompose(lease -> {
+            Reply<LockResponse> locked = new Reply<>();
+            locks.lock(
+                    LockRequest.newBuilder().setName(of(name)).setLease(lease).build(), locked);
+            return locked.thenCompose(held -> {
+                Reply<UnlockResponse> unlocked = new Reply<>();
+                locks.unlock(UnlockRequest.newBuilder().setKey(held.getKey()).build(), unlocked);
+                return unlocked.thenRun(() -> idleLeases.add(lease));
+            });
+        });
+    }
+
+    private CompletableFuture<Long> lease() {
+        Long idle = idleLeases.poll();
+        if (idle != null) {
+            return CompletableFuture.completedFuture(idle);
+        }
+        Reply<LeaseGrantResponse> granted = new Reply<>();
+        leases.leaseGrant(
+                LeaseGrantRequest.newBuilder()
+                        .setTTL(TimeUnit.DAYS.toSeconds(1))
+                        .build(),
+                granted);
+        return granted.thenApply(LeaseGrantResponse::getID);
+    }
+
     /** All watchers share one stream, as in etcd's own client. */
     @Override
-    public Runnable watch(Bytes key, int watchers, Runnable onEvent) throws InterruptedException {
-        CountDownLatch created = new CountDownLatch(watchers);
+    public Runnable watch(List<Bytes> keys, boolean prefixes, Runnable onEvent) throws InterruptedException {
+        CountDownLatch created = new CountDownLatch(keys.size());
         StreamObserver<WatchRequest> stream = watches.watch(new StreamObserver<>() {
             @Override
             public void onNext(WatchResponse response) {
@@ -141,9 +187,13 @@ final class EtcdTarget implements FeatureTarget {
             @Override
             public void onCompleted() {}
         });
-        for (int i = 0; i < watchers; i++) {
+        for (Bytes key : keys) {
+            byte[] end = key.toByteArray();
+            end[end.length - 1]++;
             stream.onNext(WatchRequest.newBuilder()
-                    .setCreateRequest(WatchCreateRequest.newBuilder().setKey(of(key)))
+                    .setCreateRequest(WatchCreateRequest.newBuilder()
+                            .setKey(of(key))
+                            .setRangeEnd(prefixes ? ByteString.copyFrom(end) : ByteString.EMPTY))
                     .build());
         }
         if (!created.await(PeerCalls.TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {

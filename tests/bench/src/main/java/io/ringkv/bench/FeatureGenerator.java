@@ -13,13 +13,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Drives one system for {@code scripts/bench features}, as {@link LoadGenerator} does for the comparison.
+ * Drives one system for {@code scripts/bench features} and {@code contention}, as {@link LoadGenerator} does for the comparison.
  *
  * <p>The process loads the keys and prints {@code done}. Then, for each line {@code ROUND SECONDS COLUMNS PID...} on
  * standard input, it measures the columns, such as {@code put:1,transfer:64}, and prints {@code done} again.
@@ -27,6 +29,10 @@ import java.util.stream.IntStream;
 public final class FeatureGenerator {
     private static final List<Bytes> ACCOUNTS =
             IntStream.range(0, 1000).mapToObj(i -> Bytes.utf8("account/" + i)).toList();
+
+    private static final List<Bytes> IDLE_PREFIXES = IntStream.range(0, 10_000)
+            .mapToObj(i -> Bytes.utf8("idle/" + i + "/"))
+            .toList();
 
     private final String system;
     private final BenchData data;
@@ -40,7 +46,7 @@ public final class FeatureGenerator {
         this.data = LoadGenerator.data(keys);
         this.csv = csv;
         // The baseline runs on its own client library, which may have neither transactions nor watches.
-        target = LoadGenerator.untilStarted(() -> system.equals("ringkv-2") || system.equals("ringkv-history")
+        target = LoadGenerator.untilStarted(() -> system.startsWith("ringkv-") && !system.equals("ringkv-baseline")
                 ? RingKvTarget.connect(endpoints, system.equals("ringkv-history"))
                 : LoadGenerator.connect(system, endpoints, keys, true));
     }
@@ -74,6 +80,9 @@ public final class FeatureGenerator {
             return;
         }
         Workload workload = column.operation().equals("get") ? Workload.GET : Workload.PUT;
+        Runnable stopWatches = column.operation().equals(FeatureReport.WATCHED_PUT)
+                ? ((FeatureTarget) target).watch(IDLE_PREFIXES, true, () -> {})
+                : () -> {};
         ClosedLoop load = new ClosedLoop(
                 List.of(target(column.operation())),
                 data,
@@ -86,6 +95,7 @@ public final class FeatureGenerator {
         try (load) {
             result = load.measure(lead, window);
         }
+        stopWatches.run();
         Sample.of(system, round, column, result, load.lateFailures()).appendTo(csv);
     }
 
@@ -115,15 +125,18 @@ public final class FeatureGenerator {
 
     private Target target(String operation) {
         return switch (operation) {
-            case "put", "get" -> target;
+            case "put", "get", FeatureReport.WATCHED_PUT, FeatureReport.UNWATCHED_PUT -> target;
             case "txn-1-shard" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, true));
             case "txn-2-shards" -> insteadOfPut(((RingKvTarget) target).twoPuts(data, false));
-            case "transfer" -> transfers((FeatureTarget) target);
+            case "transfer" -> onAccounts(FeatureGenerator::randomTransfer);
+            case "update" -> onAccounts(() -> Map.of(ACCOUNTS.get(0), 1));
+            case "lock" -> insteadOfPut((key, value) -> ((FeatureTarget) target).lockAndRelease(Bytes.utf8("lock")));
             default -> throw new IllegalArgumentException("unknown operation " + operation);
         };
     }
 
-    private Target transfers(FeatureTarget bank) {
+    private Target onAccounts(Supplier<Map<Bytes, Integer>> amounts) {
+        FeatureTarget bank = (FeatureTarget) target;
         if (!hasAccounts) {
             ACCOUNTS.stream()
                     .map(account -> bank.put(account, Bytes.utf8("1000000")))
@@ -131,11 +144,13 @@ public final class FeatureGenerator {
                     .forEach(CompletableFuture::join);
             hasAccounts = true;
         }
-        return insteadOfPut((key, value) -> {
-            int from = ThreadLocalRandom.current().nextInt(ACCOUNTS.size());
-            int to = (from + ThreadLocalRandom.current().nextInt(1, ACCOUNTS.size())) % ACCOUNTS.size();
-            return bank.transfer(ACCOUNTS.get(from), ACCOUNTS.get(to));
-        });
+        return insteadOfPut((key, value) -> bank.add(amounts.get()));
+    }
+
+    private static Map<Bytes, Integer> randomTransfer() {
+        int from = ThreadLocalRandom.current().nextInt(ACCOUNTS.size());
+        int to = (from + ThreadLocalRandom.current().nextInt(1, ACCOUNTS.size())) % ACCOUNTS.size();
+        return Map.of(ACCOUNTS.get(from), -1, ACCOUNTS.get(to), 1);
     }
 
     /** Lets the closed loop, which knows only puts and gets, run another operation. */

@@ -17,8 +17,11 @@ import java.util.stream.Collectors;
 public final class FeatureReport {
     static final String ACK_TO_EVENT = "ack-to-event";
     static final String PUT_TO_EVENT = "put-to-event";
+    static final String WATCHED_PUT = "put-beside-watches";
+    static final String UNWATCHED_PUT = "put-after-watches";
 
     private static final String PLAIN = "ringkv-2";
+    private static final String DEFAULT = "ringkv-default";
     private static final String HISTORY = "ringkv-history";
     private static final double NO_TARGET = Double.NaN;
 
@@ -85,6 +88,17 @@ public final class FeatureReport {
         add(table, new Goal(PLAIN, PLAIN, new Column("txn-2-shards", 1), Kind.P50_AT_MOST, 2.5), put);
         Column transfers = new Column("transfer", 64);
         add(table, new Goal(PLAIN, "etcd", transfers, Kind.THROUGHPUT_AT_LEAST, 2), transfers);
+        Column updates = new Column("update", 64);
+        for (Column column : List.of(transfers, updates, new Column("lock", 50))) {
+            add(table, new Goal(DEFAULT, "etcd", column, Kind.THROUGHPUT_AT_LEAST, NO_TARGET), column);
+        }
+        add(table, new Goal(DEFAULT, DEFAULT, updates, Kind.THROUGHPUT_AT_LEAST, NO_TARGET), new Column("update", 1));
+        for (String system : List.of(DEFAULT, "etcd")) {
+            add(
+                    table,
+                    new Goal(system, system, new Column(WATCHED_PUT, 64), Kind.THROUGHPUT_AT_LEAST, NO_TARGET),
+                    new Column(UNWATCHED_PUT, 64));
+        }
         for (int watchers : List.of(1, 1000)) {
             Column fromAck = new Column(ACK_TO_EVENT, watchers);
             Column fromPut = new Column(PUT_TO_EVENT, watchers);

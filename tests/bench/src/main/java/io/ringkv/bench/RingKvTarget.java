@@ -4,20 +4,25 @@ import io.ringkv.cli.bench.BenchData;
 import io.ringkv.cli.bench.Target;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
+import io.ringkv.client.DistributedLock;
+import io.ringkv.client.LockOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ShardMap;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 
 /** RingKV with its transactions and watches, through one client with default options. */
 final class RingKvTarget implements FeatureTarget {
+    private static final int STARTING_MAX = 1_000;
+
     private final RingKvClient client;
     private final Target plain;
 
@@ -71,24 +76,32 @@ final class RingKvTarget implements FeatureTarget {
     }
 
     @Override
-    public CompletableFuture<?> transfer(Bytes from, Bytes to) {
+    public CompletableFuture<?> add(Map<Bytes, Integer> amounts) {
         return client.transact(transaction -> transaction
-                .getAll(List.of(from, to))
-                .thenAccept(balances -> {
-                    for (Bytes account : List.of(from, to)) {
-                        long balance = Long.parseLong(
-                                Objects.requireNonNull(balances.get(account)).toUtf8());
-                        transaction.put(account, Bytes.utf8(Long.toString(balance + (account.equals(from) ? -1 : 1))));
-                    }
-                }));
+                .getAll(amounts.keySet())
+                .thenAccept(balances -> amounts.forEach((account, amount) -> {
+                    long balance = Long.parseLong(
+                            Objects.requireNonNull(balances.get(account)).toUtf8());
+                    transaction.put(account, Bytes.utf8(Long.toString(balance + amount)));
+                })));
     }
 
     @Override
-    public Runnable watch(Bytes key, int watchers, Runnable onEvent) {
-        List<CompletableFuture<Watch>> starting = Stream.generate(() -> client.watch(WatchRequest.key(key)))
-                .limit(watchers)
-                .toList();
-        List<Watch> watches = starting.stream().map(CompletableFuture::join).toList();
+    public CompletableFuture<?> lockAndRelease(Bytes name) {
+        return client.lock(name, LockOptions.defaults()).thenCompose(DistributedLock::release);
+    }
+
+    @Override
+    public Runnable watch(List<Bytes> keys, boolean prefixes, Runnable onEvent) {
+        List<Watch> watches = new ArrayList<>();
+        for (int from = 0; from < keys.size(); from += STARTING_MAX) {
+            keys.stream()
+                    .skip(from)
+                    .limit(STARTING_MAX)
+                    .map(key -> client.watch(prefixes ? WatchRequest.prefix(key) : WatchRequest.key(key)))
+                    .toList()
+                    .forEach(starting -> watches.add(starting.join()));
+        }
         watches.forEach(watch -> follow(watch, onEvent));
         return () -> watches.forEach(Watch::close);
     }

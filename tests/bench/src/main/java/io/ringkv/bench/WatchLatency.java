@@ -2,6 +2,7 @@ package io.ringkv.bench;
 
 import io.ringkv.client.Bytes;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -21,7 +22,7 @@ record WatchLatency(double seconds, long[] fromAckNanos, long[] fromPutNanos) {
     static WatchLatency measure(FeatureTarget target, int watchers, Bytes value, Duration lead, Duration window)
             throws InterruptedException {
         BlockingQueue<Long> arrivals = new LinkedBlockingQueue<>();
-        Runnable stop = target.watch(KEY, watchers, () -> arrivals.add(System.nanoTime()));
+        Runnable stop = target.watch(Collections.nCopies(watchers, KEY), false, () -> arrivals.add(System.nanoTime()));
         try {
             var unused = putFor(lead, target, watchers, value, arrivals);
             return putFor(window, target, watchers, value, arrivals);
