@@ -34,6 +34,7 @@ final class Calls implements ShardCalls {
 
     private final ClientCore core;
     private final @Nullable ClientCache cache;
+    private final WatchBatcher watches = new WatchBatcher(this);
 
     Calls(ClientCore core, @Nullable ClientCache cache) {
         this.core = core;
@@ -47,6 +48,10 @@ final class Calls implements ShardCalls {
 
     ClientCore core() {
         return core;
+    }
+
+    WatchBatcher watches() {
+        return watches;
     }
 
     long nanos() {
@@ -67,6 +72,17 @@ final class Calls implements ShardCalls {
             call.failed(e);
         }
         return call.future();
+    }
+
+    /** A request to the leader on the bulk stream, where waiting does not use up the credit of small requests. */
+    static OperationRequest bulkRequest(OperationType type, MessageLite body, Token token, Duration timeout) {
+        return new OperationRequest(
+                type,
+                body.toByteString(),
+                Target.key(token),
+                io.ringkv.rpc.Consistency.CONSISTENCY_LINEARIZABLE,
+                true,
+                timeout);
     }
 
     /** Sends an operation to the leader that owns a token, and fails unless the reply is OK. */

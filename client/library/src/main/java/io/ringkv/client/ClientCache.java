@@ -95,7 +95,7 @@ final class ClientCache {
             return Calls.done(new GetResult(Optional.of(sent.entry), as(consistency, sent.freshness)));
         }
         // A follower could return a value whose successor the watch has already reported.
-        Consistency level = mayUseWatch ? Consistency.LINEARIZABLE : consistency;
+        Consistency level = mayUseWatch ? Consistency.LINEARIZABLE : levelAtServer(key, consistency);
         entries.reserve(slot);
         Runnable failed = () -> entries.fill(slot, (cached, isReserved) -> null);
         CompletableFuture<GetResult> reply;
@@ -108,8 +108,17 @@ final class ClientCache {
         return after(reply, failed, result -> {
             Optional<KeyValue> entry = withValue(result.entry(), sent);
             fill(slot, sent, entry, result.freshness(), covering);
-            return new GetResult(entry, mayUseWatch ? as(consistency, result.freshness()) : result.freshness());
+            return new GetResult(
+                    entry, level != consistency ? as(consistency, result.freshness()) : result.freshness());
         });
+    }
+
+    /** A get under the watched prefix reflects the client's own writes, even if the cache or the watch cannot answer it. */
+    Consistency levelAtServer(Bytes key, Consistency requested) {
+        return requested == Consistency.STALE
+                        && watchedPrefix.filter(key::startsWith).isPresent()
+                ? Consistency.SESSION
+                : requested;
     }
 
     /** Takes the value from the entry that was sent for validation, whatever the cache holds by now. */

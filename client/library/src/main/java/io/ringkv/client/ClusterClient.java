@@ -84,7 +84,11 @@ final class ClusterClient implements RingKvClient, ShardCalls.Source, MemberAcce
     @Override
     public CompletableFuture<GetResult> get(Bytes key, ReadOptions options) {
         if (cache == null || options.metadataOnly()) {
-            return get(key, options, options.consistency(), 0);
+            return get(
+                    key,
+                    options,
+                    cache == null ? options.consistency() : cache.levelAtServer(key, options.consistency()),
+                    0);
         }
         core.checkOpen();
         return cache.get(key, options.consistency(), (level, revision) -> get(key, options, level, revision));

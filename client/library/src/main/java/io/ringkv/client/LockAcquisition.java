@@ -1,16 +1,20 @@
 package io.ringkv.client;
 
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Acquires a lock: creates its key if it is absent, and otherwise watches it and tries again at each change. */
+/**
+ * Acquires a lock: waits for its turn, and then creates the key if it is absent. A queued waiter gets its lease while it
+ * waits, so that a handover takes only two log entries, the release and the creation.
+ */
 final class LockAcquisition {
     private static final long RETRY_MILLIS = 500;
+    private static final Duration POLL = Duration.ofSeconds(1);
 
     private final ClusterClient client;
     private final Calls calls;
@@ -18,7 +22,10 @@ final class LockAcquisition {
     private final LockOptions options;
     private final long startedNanos;
     private final CompletableFuture<DistributedLock> result = new ClientFuture<>();
-    private volatile @Nullable Watch watch;
+
+    // Only on the event loop.
+    private @Nullable CompletableFuture<Lease> lease;
+    private boolean isWaiting;
 
     LockAcquisition(ClusterClient client, Calls calls, Bytes name, LockOptions options) {
         LimitChecks.checkKeyLength(name.size());
@@ -30,114 +37,125 @@ final class LockAcquisition {
     }
 
     CompletableFuture<DistributedLock> start() {
-        run(this::attempt);
+        var unused = calls.withMap(options.timeout(), map -> {
+                    LockTurns turns = map.activeLevel() >= FeatureLevel.LOCK_QUEUES
+                            ? new LockTurns.Queued(calls, name, options.timeout())
+                            : new LockTurns.Watched(client, name, options.timeout());
+                    attempt(turns);
+                    return result.whenComplete((lock, failure) -> turns.close(failure == null));
+                })
+                .whenComplete((lock, failure) -> {
+                    if (failure != null) {
+                        result.completeExceptionally(Calls.cause(failure));
+                    }
+                });
         return result;
     }
 
-    /** Runs one step. A step either completes the result or runs the next step. */
-    private void run(Supplier<CompletableFuture<Void>> step) {
+    private void attempt(LockTurns turns) {
         if (result.isDone()) {
-            closeWatch();
+            // The caller has given up, perhaps before the last request returned.
+            turns.close(false);
+            dropLease();
             return;
         }
-        var unused = Calls.done(step).thenCompose(Supplier::get).whenComplete((done, failure) -> {
-            if (failure != null) {
-                failed(failure);
-            }
-        });
-    }
-
-    /** A waiter outlasts outages, but a first attempt reports them. */
-    private void failed(Throwable failure) {
-        boolean retryable = Calls.isTransient(failure) || Calls.codeOf(failure) == ErrorCode.LEASE_ENDED;
-        if (watch != null && retryable && hasTimeLeft()) {
-            run(() -> calls.pause(RETRY_MILLIS).thenRun(() -> run(this::attempt)));
-        } else {
-            result.completeExceptionally(Calls.cause(failure));
-            closeWatch();
-        }
-    }
-
-    /** A waiter has no lease, so none can end while it waits. */
-    private CompletableFuture<Void> attempt() {
-        return client.get(
-                        name,
-                        ReadOptions.defaults().withTimeout(options.timeout()).withMetadataOnly(true))
-                .thenCompose(holder -> holder.entry().isPresent()
-                        ? Calls.done(false)
-                        : leases().open(options.ttl()).thenCompose(this::create))
-                .thenAccept(acquired -> run(this::awaitChange));
-    }
-
-    private CompletableFuture<Boolean> create(Lease lease) {
-        return client.compareAndSet(
-                        name,
-                        Expectation.absent(),
-                        options.value(),
-                        WriteOptions.defaults().withTimeout(options.timeout()).withLease(lease.id()))
-                .thenCompose(created -> !created.applied()
-                        ? Calls.done(false)
-                        // The lease may have ended while the key was being created.
-                        : leases().renew(lease.id()).thenApply(ttl -> hold(lease, created.revision())))
+        var unused = Calls.done(waitMillis())
+                .thenCompose(turns::await)
+                .thenCompose(isTurn ->
+                        isTurn && !result.isDone() ? freshLease().thenCompose(this::create) : Calls.done(false))
                 .whenComplete((held, failure) -> {
-                    if (failure != null || !held) {
-                        var unused = lease.revoke();
+                    if (failure != null) {
+                        failed(turns, failure);
+                    } else if (!held) {
+                        keepWaiting(turns);
                     }
                 });
     }
 
-    private boolean hold(Lease lease, long revision) {
-        if (!lease.isAlive()) {
-            throw new RingKvException(
-                    ErrorCode.LEASE_ENDED, "The lease ended before the lock " + name + " was acquired");
+    private void keepWaiting(LockTurns turns) {
+        if (waitMillis() == 0) {
+            failed(
+                    turns,
+                    RingKvException.builder(ErrorCode.KEY_EXISTS)
+                            .sentence("Another client holds the lock " + name)
+                            .advice("Wait longer, or read that key to see its holder")
+                            .build());
+            return;
         }
-        return result.complete(new DistributedLock(client, lease, new FencingToken(name, revision)));
+        isWaiting = true;
+        if (turns instanceof LockTurns.Watched) {
+            // Below feature level 3, a server would not notice that the lease was revoked during the wait.
+            dropLease();
+        } else if (!result.isDone()) {
+            var unused = freshLease();
+        }
+        attempt(turns);
     }
 
-    private CompletableFuture<Void> awaitChange() {
-        if (!hasTimeLeft()) {
-            throw RingKvException.builder(ErrorCode.KEY_EXISTS)
-                    .sentence("Another client holds the lock " + name)
-                    .advice("Wait longer, or read that key to see its holder")
-                    .build();
+    /** A waiter outlasts outages, but a first attempt reports them. */
+    private void failed(LockTurns turns, Throwable failure) {
+        // This also frees a key whose creation has an unknown outcome.
+        dropLease();
+        boolean isRetryable = Calls.isTransient(failure) || Calls.codeOf(failure) == ErrorCode.LEASE_ENDED;
+        if (isWaiting && isRetryable && waitMillis() > 0) {
+            var unused = calls.pause(RETRY_MILLIS).whenComplete((over, closed) -> attempt(turns));
+        } else {
+            turns.close(false);
+            result.completeExceptionally(Calls.cause(failure));
         }
-        Watch open = watch;
-        if (open == null) {
-            return rewatch();
-        }
-        return open.next().thenAccept(batch -> {
-            if (batch.events().stream().anyMatch(WatchEvent.HistoryGone.class::isInstance)) {
-                run(this::rewatch);
-            } else {
-                run(batch.events().isEmpty() ? this::awaitChange : this::attempt);
-            }
-        });
     }
 
-    /** The key may have been released before the watch began, so another attempt follows. */
-    private CompletableFuture<Void> rewatch() {
-        return client.watch(WatchRequest.key(name).withTimeout(options.timeout()))
-                .thenAccept(started -> {
-                    closeWatch();
-                    watch = started;
-                    run(this::attempt);
+    /** Replaces a lease whose renewal is overdue, which would leave the holder little time. */
+    private CompletableFuture<Lease> freshLease() {
+        if (lease != null
+                && lease.isDone()
+                && (lease.isCompletedExceptionally()
+                        || lease.join().remaining().compareTo(options.ttl().dividedBy(2)) < 0)) {
+            dropLease();
+        }
+        if (lease == null) {
+            lease = client.leases().withTimeout(options.timeout()).open(options.ttl());
+        }
+        return lease;
+    }
+
+    private void dropLease() {
+        if (lease != null) {
+            var unused = lease.thenCompose(Lease::revoke);
+            lease = null;
+        }
+    }
+
+    private CompletableFuture<Boolean> create(Lease own) {
+        return client.compareAndSet(
+                        name,
+                        Expectation.absent(),
+                        options.value(),
+                        WriteOptions.defaults().withTimeout(options.timeout()).withLease(own.id()))
+                .thenApply(created -> {
+                    if (created.applied()) {
+                        hold(own, created.revision());
+                    }
+                    return created.applied();
                 });
     }
 
-    private Leases leases() {
-        return client.leases().withTimeout(options.timeout());
-    }
-
-    private boolean hasTimeLeft() {
-        return options.maxWait()
-                .map(limit -> limit.compareTo(Duration.ofNanos(calls.nanos() - startedNanos)) > 0)
-                .orElse(true);
-    }
-
-    private void closeWatch() {
-        Watch open = watch;
-        if (open != null) {
-            open.close();
+    private void hold(Lease own, long revision) {
+        if (!own.isAlive()) {
+            throw new RingKvException(
+                    ErrorCode.LEASE_ENDED, "The lease ended before the lock " + name + " was acquired");
         }
+        DistributedLock lock = new DistributedLock(client, own, new FencingToken(name, revision));
+        if (!result.complete(lock)) {
+            var unused = lock.release();
+        }
+    }
+
+    /** How long the next request may wait; 0 when the time is up. */
+    private int waitMillis() {
+        Duration left = options.maxWait()
+                .map(limit -> limit.minusNanos(calls.nanos() - startedNanos))
+                .orElse(POLL);
+        return left.isNegative() ? 0 : (int) (left.compareTo(POLL) < 0 ? left.plusNanos(999_999) : POLL).toMillis();
     }
 }

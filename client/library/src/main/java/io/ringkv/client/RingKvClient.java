@@ -353,7 +353,7 @@ public interface RingKvClient extends AutoCloseable {
     }
 
     /**
-     * Acquires the lock with this name, which is a key. Waiters are not served in order. Fails with KEY_EXISTS, up to a
+     * Acquires the lock with this name, which is a key. From level 3, waiters are served in order. Fails with KEY_EXISTS, up to a
      * second after the options' limit for waiting has passed. Cancelling the future stops the wait.
      */
     default CompletableFuture<DistributedLock> lock(Bytes name, LockOptions options) {

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reports every change of a key or prefix once, and in order for each key, or else {@link WatchEvent.HistoryGone}. It
- * continues by itself after leader changes, moves and outages. Nothing is queued for a slow consumer: it only lags.
+ * continues by itself after leader changes, moves and outages. It reads ahead of a slow consumer by a bounded amount, and
+ * then lags. It sends requests until it is closed.
  *
  * <p>One consumer at a time may use either {@link #next} or the iterator; any thread may close it.
  */
@@ -52,15 +53,26 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         request.cursor()
                 .map(cursor -> cursor.rangesFor(request, cluster))
                 .orElse(Map.of(all, WatchedRange.NOW))
-                .forEach((range, revision) -> ranges.add(new WatchedRange(calls, request, range, revision, listing)));
+                .forEach((range, revision) ->
+                        ranges.add(new WatchedRange(calls, this, request, range, revision, listing)));
     }
 
     static CompletableFuture<Watch> start(Calls calls, WatchRequest request) {
-        return calls.withMap(request.timeout(), map -> {
-            Watch watch = new Watch(calls, request, map);
-            watch.advance();
-            return watch.started;
-        });
+        CompletableFuture<Watch> result = new ClientFuture<>();
+        var unused = calls.withMap(request.timeout(), map -> {
+                    Watch watch = new Watch(calls, request, map);
+                    watch.advance();
+                    return watch.started;
+                })
+                .whenComplete((watch, failure) -> {
+                    if (failure != null) {
+                        result.completeExceptionally(failure);
+                    } else if (!result.complete(watch)) {
+                        // The caller has given up, so nobody else can close it.
+                        watch.close();
+                    }
+                });
+        return result;
     }
 
     /**
@@ -102,46 +114,69 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     }
 
     /** Hands over what has arrived, and sends the requests that are due. */
-    private void advance() {
+    void advance() {
         if (pending != null && undelivered != null && !closed) {
             deliver();
-            return;
-        }
-        if (failure != null) {
+        } else if (failure != null) {
             end(failure);
-            return;
-        }
-        if (!started.isDone() && ranges.stream().allMatch(WatchedRange::hasBegun)) {
-            Map<TokenRange, Long> revisions = new HashMap<>();
-            ranges.forEach(range -> range.addPosition(revisions));
-            initialCursor = listing ? Optional.empty() : Optional.of(new WatchCursor(cluster, revisions));
+        } else if (!started.isDone() && ranges.stream().allMatch(WatchedRange::hasBegun)) {
+            initialCursor = cursor();
             started.complete(this);
-            return;
-        }
-        if (pending != null && (ranges.stream().anyMatch(WatchedRange::hasEvents) || (listing && isListed()))) {
+        } else if (pending != null && (hasEvents() || (listing && isListed()))) {
             deliver();
-            return;
         }
+        // A range that splits adds to the list.
         for (int i = 0; i < ranges.size(); i++) {
-            WatchedRange range = ranges.get(i);
-            boolean isWanted = started.isDone() ? pending != null && range.isListing() == listing : !range.hasBegun();
-            if (isWanted && range.isIdle()) {
-                range.splitOff().ifPresent(ranges::add);
-                // The reply must not be handled inside this loop, even if the request fails at once.
-                var unused = range.step()
-                        .whenComplete((done, error) -> calls.core().loop().later(() -> stepped(range, error)));
-            }
+            ranges.get(i).advance();
         }
     }
 
-    private void stepped(WatchedRange range, @Nullable Throwable error) {
-        range.stepped();
+    void add(WatchedRange splitOff) {
+        ranges.add(splitOff);
+        splitOff.advance();
+    }
+
+    void failed(Throwable error) {
         boolean mayWait = started.isDone() || startDeadlineNanos - calls.nanos() > 0;
-        if (error != null && !(mayWait && WatchedRange.isCurable(error))) {
-            end(Futures.cause(error));
-        } else {
+        if (mayWait && WatchedRange.isCurable(error)) {
             advance();
+        } else {
+            end(Futures.cause(error));
         }
+    }
+
+    boolean hasStarted() {
+        return started.isDone();
+    }
+
+    boolean hasEnded() {
+        return failure != null;
+    }
+
+    boolean awaitsListing() {
+        return pending != null && listing;
+    }
+
+    boolean awaitsChanges() {
+        return pending != null && !listing;
+    }
+
+    private boolean hasEvents() {
+        for (WatchedRange range : ranges) {
+            if (range.hasEvents(listing)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private Optional<WatchCursor> cursor() {
+        if (listing) {
+            return Optional.empty();
+        }
+        Map<TokenRange, Long> revisions = new HashMap<>();
+        ranges.forEach(range -> revisions.put(range.tokens(), range.position()));
+        return Optional.of(new WatchCursor(cluster, revisions));
     }
 
     private boolean isListed() {
@@ -161,21 +196,23 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
 
     private WatchBatch takeBatch() {
         List<WatchEvent> due = new ArrayList<>();
-        Map<TokenRange, Long> revisions = new HashMap<>();
-        ranges.forEach(range -> range.handOver(due, revisions));
-        Optional<WatchEvent.HistoryGone> gone =
-                ranges.stream().flatMap(range -> range.gone().stream()).findFirst();
-        if (gone.isPresent()) {
-            due.add(gone.get());
+        WatchEvent.HistoryGone gone = null;
+        boolean isConnected = true;
+        long now = calls.nanos();
+        for (WatchedRange range : ranges) {
+            range.handOver(due, listing);
+            gone = gone == null ? range.gone() : gone;
+            isConnected &= range.isConnected(now);
+        }
+        if (gone != null) {
+            due.add(gone);
             failure = new RingKvException(
-                    ErrorCode.HISTORY_GONE,
-                    "The watch has missed changes of the tokens " + gone.get().range());
+                    ErrorCode.HISTORY_GONE, "The watch has missed changes of the tokens " + gone.range());
         } else if (listing && isListed()) {
             listing = false;
             due.add(new WatchEvent.Synced());
         }
-        Optional<WatchCursor> cursor = listing ? Optional.empty() : Optional.of(new WatchCursor(cluster, revisions));
-        return new WatchBatch(due, cursor, ranges.stream().allMatch(WatchedRange::isConnected));
+        return new WatchBatch(due, cursor(), isConnected);
     }
 
     private void end(Throwable reason) {

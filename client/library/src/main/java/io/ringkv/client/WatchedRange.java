@@ -2,36 +2,33 @@ package io.ringkv.client;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
-import com.google.protobuf.MessageLite;
-import io.ringkv.client.operation.OperationRequest;
-import io.ringkv.client.operation.OperationRequest.Target;
+import io.ringkv.client.WatchBatcher.Step;
 import io.ringkv.client.route.ShardRoute;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.ShardMapMessages;
-import io.ringkv.rpc.ChangesOp;
-import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.Change;
+import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
-import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.ScanResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a watch in a token range that lies within one shard. It has at most one request in flight or one page
- * buffered.
+ * The position of a watch in a token range that lies within one shard. It follows the shard's changes also while it lists
+ * keys or its consumer is busy, so that writes to other keys cannot push its position out of the history.
  *
- * <p>Invariant: the events that were handed over or are buffered are exactly the matching changes up to {@code revision}.
- * The two change together, from one reply. Runs on the client's event loop.
+ * <p>Invariant: the changes that were handed over, are buffered or are part of the listing are exactly the matching ones up
+ * to {@code revision}, and all buffered ones are after {@code position}. Runs on the client's event loop.
  */
 final class WatchedRange {
     /** In place of a revision: the watch begins at the shard's current one. */
@@ -40,90 +37,249 @@ final class WatchedRange {
     /** A leader answers within a second, so the request moves to another replica after this time. */
     private static final Duration SILENCE = Duration.ofSeconds(3);
 
-    private static final Duration RETAIN_EVERY = Duration.ofMinutes(10);
-    private static final long RETRY_MILLIS = 200;
+    private static final long RETAIN_EVERY_NANOS = Duration.ofMinutes(10).toNanos();
+
+    /** The limit for buffered changes that the consumer has not asked for. */
+    private static final long READ_AHEAD_BYTES = 256 << 10;
+
+    /** Charged for the objects of a buffered change. */
+    private static final int CHANGE_BYTES = 128;
 
     private final Calls calls;
+    private final Watch watch;
     private final WatchRequest request;
-    private final List<WatchEvent> events = new ArrayList<>();
+    private final KeyFilter filter;
+    private final List<WatchEvent> listed = new ArrayList<>();
+    private final List<Change> changes = new ArrayList<>();
     private TokenRange range;
     private long revision;
-    private @Nullable ByteString listFrom;
+    private long position;
+    private long bufferedBytes;
     private @Nullable Long retainedNanos;
     private long answeredNanos;
-    private boolean busy;
+    private boolean needsStart;
+    private boolean isPolling;
+
+    /** Whether the consumer was waiting when the current poll was sent. */
+    private boolean wasDemanded;
+
+    /** Whether the last page exceeded the limit for reading ahead. */
+    private boolean isFull;
+
+    /** Whether the last poll reached the shard's revision without a matching change. */
+    private boolean isQuiet;
+
+    private @Nullable ByteString listFrom;
+    private boolean isScanning;
+
+    /** The shard cannot list its keys below this revision. */
+    private long floor;
+
     private WatchEvent.@Nullable HistoryGone gone;
 
-    WatchedRange(Calls calls, WatchRequest request, TokenRange range, long revision, boolean listing) {
+    WatchedRange(Calls calls, Watch watch, WatchRequest request, TokenRange range, long revision, boolean listing) {
         this.calls = calls;
+        this.watch = watch;
         this.request = request;
+        this.filter = new KeyFilter(Operations.view(request.key()), request.isPrefix());
         this.range = range;
         this.revision = revision;
-        this.listFrom = listing ? Operations.view(request.key()) : null;
+        this.position = revision;
+        this.needsStart = revision == NOW && calls.watches().isSupported();
+        this.listFrom = listing ? filter.key() : null;
     }
 
-    /** Whether the shard keeps history, and the revision is fixed. */
+    KeyFilter filter() {
+        return filter;
+    }
+
+    TokenRange tokens() {
+        return range;
+    }
+
+    long revision() {
+        return revision;
+    }
+
+    /** The revision for a cursor. */
+    long position() {
+        return position;
+    }
+
+    /** Whether the shard keeps history, and the first revision is fixed. */
     boolean hasBegun() {
-        return retainedNanos != null;
+        return retainedNanos != null && !needsStart;
     }
 
     boolean isListing() {
         return listFrom != null;
     }
 
-    boolean hasEvents() {
-        return !events.isEmpty() || gone != null;
+    boolean hasEvents(boolean listing) {
+        return !(listing ? listed : changes).isEmpty() || gone != null;
     }
 
-    boolean isIdle() {
-        return !busy && !hasEvents();
+    boolean isConnected(long nowNanos) {
+        return nowNanos - answeredNanos < SILENCE.toNanos();
     }
 
-    boolean isConnected() {
-        return calls.nanos() - answeredNanos < SILENCE.toNanos();
+    WatchEvent.@Nullable HistoryGone gone() {
+        return gone;
     }
 
-    Optional<WatchEvent.HistoryGone> gone() {
-        return Optional.ofNullable(gone);
-    }
-
-    void handOver(List<WatchEvent> batch, Map<TokenRange, Long> revisions) {
-        batch.addAll(events);
-        events.clear();
-        addPosition(revisions);
-    }
-
-    void addPosition(Map<TokenRange, Long> revisions) {
-        revisions.put(range, revision);
-    }
-
-    /** Gives up the tokens that the shard map places on other shards than the last token. They keep their position. */
-    Optional<WatchedRange> splitOff() {
-        ShardRoute route = calls.core().router().route(range.endInclusive());
-        if (route == null || route.record().range().contains(range)) {
-            return Optional.empty();
+    void handOver(List<WatchEvent> batch, boolean listing) {
+        if (listing) {
+            batch.addAll(listed);
+            listed.clear();
+        } else if (!changes.isEmpty()) {
+            changes.forEach(change -> batch.add(Replies.event(change)));
+            discard(change -> true);
         }
-        Token boundary = route.record().range().startExclusive();
-        WatchedRange lower =
-                new WatchedRange(calls, request, new TokenRange(range.startExclusive(), boundary), revision, false);
-        lower.listFrom = listFrom;
-        lower.retainedNanos = retainedNanos;
-        lower.answeredNanos = answeredNanos;
-        range = new TokenRange(boundary, range.endInclusive());
-        return Optional.of(lower);
     }
 
-    /** Sends the next request. A curable failure is reported after a pause. Call {@link #stepped} afterwards. */
-    CompletableFuture<Boolean> step() {
-        busy = true;
-        return request()
-                .exceptionallyCompose(failure -> isCurable(failure)
-                        ? calls.pause(RETRY_MILLIS).thenCompose(over -> CompletableFuture.failedFuture(failure))
-                        : CompletableFuture.failedFuture(failure));
+    private void discard(Predicate<Change> condition) {
+        changes.removeIf(condition);
+        bufferedBytes = bytesOf(changes);
+        position = changes.isEmpty() ? revision : position;
     }
 
-    void stepped() {
-        busy = false;
+    private static long bytesOf(List<Change> page) {
+        return page.stream()
+                .mapToLong(change -> CHANGE_BYTES + change.getSerializedSize())
+                .sum();
+    }
+
+    private boolean owns(Entry entry) {
+        return range.contains(KeyHash.token(entry.getKey().toByteArray()));
+    }
+
+    /**
+     * Gives the tokens that the shard map places on other shards than the last token to a new range of the watch, with the
+     * same position. Returns the tokens of the shard.
+     */
+    TokenRange fitToShard() {
+        ShardRoute route = calls.core().router().route(range.endInclusive());
+        TokenRange shard = route == null ? range : route.record().range();
+        if (!shard.contains(range)) {
+            WatchedRange lower = new WatchedRange(
+                    calls,
+                    watch,
+                    request,
+                    new TokenRange(range.startExclusive(), shard.startExclusive()),
+                    revision,
+                    false);
+            range = new TokenRange(shard.startExclusive(), range.endInclusive());
+            lower.position = position;
+            lower.floor = floor;
+            lower.listFrom = listFrom;
+            lower.needsStart = needsStart;
+            lower.retainedNanos = retainedNanos;
+            lower.answeredNanos = answeredNanos;
+            lower.changes.addAll(changes);
+            lower.discard(change -> owns(change.getEntry()));
+            discard(change -> !owns(change.getEntry()));
+            watch.add(lower);
+        }
+        return shard;
+    }
+
+    /** Sends the requests that are due. */
+    void advance() {
+        if (gone != null || watch.hasEnded()) {
+            return;
+        }
+        boolean isDemanded = watch.awaitsChanges() && changes.isEmpty();
+        if (!isPolling && (!isFull || isDemanded) && (watch.hasStarted() || !hasBegun())) {
+            isPolling = true;
+            wasDemanded = isDemanded;
+            calls.watches().add(this);
+        }
+        if (listFrom != null
+                && !isScanning
+                && listed.isEmpty()
+                && watch.awaitsListing()
+                && (revision >= floor || !isPolling)) {
+            scan(listFrom);
+        }
+    }
+
+    Step step(long nowNanos) {
+        if (retainedNanos == null || nowNanos - retainedNanos > RETAIN_EVERY_NANOS) {
+            return Step.RETAIN;
+        }
+        return needsStart ? Step.START : Step.POLL;
+    }
+
+    /** Ranges share a request if this is equal, so that one that is busy or lags does not burden the idle ones. */
+    long sharedRevision(long nowNanos) {
+        return !hasBegun() || (isQuiet && isConnected(nowNanos)) ? NOW : revision;
+    }
+
+    Duration timeout() {
+        return hasBegun() ? SILENCE : request.timeout();
+    }
+
+    /** The shard has answered RETAIN or START at this revision. */
+    void prepared(Step step, long current, long nowNanos) {
+        if (step == Step.START || revision == NOW) {
+            revision = current;
+            position = current;
+            isQuiet = true;
+        }
+        if (step == Step.START) {
+            needsStart = false;
+        } else {
+            retainedNanos = nowNanos;
+        }
+        answeredNanos = nowNanos;
+        isPolling = false;
+        watch.advance();
+    }
+
+    /** Takes the matching changes up to a revision. A shared poll may have begun earlier, and cover more tokens. */
+    void polled(List<Change> page, long reached, boolean more, long nowNanos) {
+        answeredNanos = nowNanos;
+        isPolling = false;
+        isQuiet = page.isEmpty() && !more && reached >= revision;
+        if (page.isEmpty()) {
+            isFull = false;
+            moveTo(reached);
+            advance();
+            return;
+        }
+        List<Change> fresh = page.stream()
+                .filter(change -> change.getEntry().getModRevision() > revision && owns(change.getEntry()))
+                .toList();
+        long bytes = bufferedBytes + bytesOf(fresh);
+        isFull = bytes > READ_AHEAD_BYTES;
+        if (!isFull || wasDemanded || watch.awaitsChanges()) {
+            changes.addAll(fresh);
+            bufferedBytes = bytes;
+            moveTo(reached);
+        }
+        watch.advance();
+    }
+
+    private void moveTo(long reached) {
+        revision = Math.max(revision, reached);
+        position = changes.isEmpty() ? revision : position;
+    }
+
+    void lost(long shardFloor) {
+        gone = new WatchEvent.HistoryGone(range, shardFloor);
+        answeredNanos = calls.nanos();
+        watch.advance();
+    }
+
+    void failed(Step step, Throwable failure) {
+        isPolling = false;
+        if (step == Step.START && Calls.codeOf(failure) == ErrorCode.PERMISSION_DENIED) {
+            // The first batch reports a missing right, at every feature level.
+            needsStart = false;
+            watch.advance();
+        } else {
+            watch.failed(failure);
+        }
     }
 
     static boolean isCurable(Throwable failure) {
@@ -131,80 +287,72 @@ final class WatchedRange {
         return code == ErrorCode.RANGE_CHANGED || (Calls.isTransient(failure) && code != ErrorCode.TOO_MANY_WATCHES);
     }
 
-    private CompletableFuture<Boolean> request() {
-        io.ringkv.rpc.TokenRange tokens = ShardMapMessages.toMessage(range);
-        ByteString key = Operations.view(request.key());
-        if (retainedNanos == null || calls.nanos() - retainedNanos > RETAIN_EVERY.toNanos()) {
-            return send(
-                    OperationType.OPERATION_TYPE_RETAIN,
-                    RetainOp.newBuilder().setRange(tokens).build(),
-                    this::retained);
-        }
-        if (listFrom != null) {
-            ScanOp.Builder scan = ScanOp.newBuilder().setStart(listFrom).setPrefix(key);
-            scan.setEnd(
-                    request.isPrefix()
-                            ? ByteString.EMPTY
-                            : Operations.view(request.key().successor()));
-            return send(
-                    OperationType.OPERATION_TYPE_SCAN_AT,
-                    ScanAtOp.newBuilder()
-                            .setScan(scan)
-                            .setRange(tokens)
-                            .setRevision(revision)
-                            .build(),
-                    this::listed);
-        }
-        ChangesOp changes = ChangesOp.newBuilder()
-                .setKey(key)
-                .setPrefix(request.isPrefix())
-                .setRange(tokens)
-                .setAfterRevision(revision)
+    /** A shard has not reached a revision only if it was restored from an older copy. */
+    static boolean isGone(Reply reply) {
+        return reply.getCode() == ErrorCode.HISTORY_GONE.number()
+                || reply.getCode() == ErrorCode.REVISION_NOT_REACHED.number();
+    }
+
+    /**
+     * Lists a page. Up to {@code position}, the matching keys are as they were at the start. If the shard has dropped that
+     * state, the page is read at the latest revision whose changes are known, and replaces them.
+     */
+    private void scan(ByteString from) {
+        isScanning = true;
+        fitToShard();
+        long at = position >= floor ? position : revision;
+        ScanOp.Builder bounds = ScanOp.newBuilder()
+                .setStart(from)
+                .setPrefix(filter.key())
+                .setEnd(
+                        filter.isPrefix()
+                                ? ByteString.EMPTY
+                                : Operations.view(request.key().successor()));
+        ScanAtOp scan = ScanAtOp.newBuilder()
+                .setScan(bounds)
+                .setRange(ShardMapMessages.toMessage(range))
+                .setRevision(at)
                 .build();
-        return send(OperationType.OPERATION_TYPE_CHANGES, changes, this::changed);
+        var unused = calls.call(
+                        Calls.bulkRequest(OperationType.OPERATION_TYPE_SCAN_AT, scan, range.endInclusive(), SILENCE),
+                        (reply, shard) -> {
+                            scanned(reply, from, at);
+                            return true;
+                        })
+                .exceptionallyCompose(failure -> isCurable(failure)
+                        ? calls.pause(WatchBatcher.RETRY_MILLIS)
+                        : CompletableFuture.failedFuture(failure))
+                // Deferred, because the request may fail while the watch still iterates over its ranges.
+                .whenComplete((done, failure) -> calls.core().loop().later(() -> {
+                    isScanning = false;
+                    if (failure == null) {
+                        watch.advance();
+                    } else {
+                        watch.failed(failure);
+                    }
+                }));
     }
 
-    /** Uses the bulk stream, so that waiting watches do not use up the credit of small requests. */
-    private CompletableFuture<Boolean> send(OperationType type, MessageLite body, Page page) {
-        Duration timeout = hasBegun() ? SILENCE : request.timeout();
-        OperationRequest operation = new OperationRequest(
-                type,
-                body.toByteString(),
-                Target.key(range.endInclusive()),
-                io.ringkv.rpc.Consistency.CONSISTENCY_LINEARIZABLE,
-                true,
-                timeout);
-        return calls.call(operation, (reply, shard) -> {
-            answeredNanos = calls.nanos();
-            ErrorCode code = ErrorCode.ofWire(reply.getCode());
-            // A shard lacks the revision only if it was restored from an older copy.
-            if (code == ErrorCode.HISTORY_GONE || code == ErrorCode.REVISION_NOT_REACHED) {
-                gone = new WatchEvent.HistoryGone(range, reply.getRevision());
-            } else {
-                Replies.succeed(reply);
-                page.take(reply);
+    private void scanned(Reply reply, ByteString from, long at) throws InvalidProtocolBufferException {
+        answeredNanos = calls.nanos();
+        if (isGone(reply)) {
+            floor = reply.getRevision();
+            if (floor <= at || (floor > revision && !isPolling)) {
+                lost(floor);
             }
-            return true;
-        });
-    }
-
-    private void retained(Reply reply) {
-        retainedNanos = calls.nanos();
-        revision = revision == NOW ? reply.getRevision() : revision;
-    }
-
-    private void listed(Reply reply) throws InvalidProtocolBufferException {
+            return;
+        }
+        Replies.succeed(reply);
         ScanResult page = ScanResult.parseFrom(reply.getBody());
-        page.getEntriesList().forEach(entry -> events.add(new WatchEvent.Listed(Replies.keyValue(entry))));
+        page.getEntriesList().stream()
+                .filter(this::owns)
+                .forEach(entry -> listed.add(new WatchEvent.Listed(Replies.keyValue(entry))));
         listFrom = page.getMore() ? page.getNextStart() : null;
-    }
-
-    private void changed(Reply reply) throws InvalidProtocolBufferException {
-        ChangesResult.parseFrom(reply.getBody()).getChangesList().forEach(change -> events.add(Replies.event(change)));
-        revision = reply.getRevision();
-    }
-
-    private interface Page {
-        void take(Reply reply) throws InvalidProtocolBufferException;
+        // The later pages are read at this revision or a later one, so they include these changes too.
+        floor = Math.max(floor, at);
+        discard(change -> change.getEntry().getModRevision() <= at
+                && ByteString.unsignedLexicographicalComparator()
+                                .compare(change.getEntry().getKey(), from)
+                        >= 0);
     }
 }

@@ -242,4 +242,17 @@ final class ClientCacheTest {
         assertThatThrownBy(() -> CacheOptions.validated().withWays(65)).hasMessageContaining("65 ways");
         assertThatThrownBy(() -> CacheOptions.validated().withMaxBytes(-1)).hasMessageContaining("-1 bytes");
     }
+
+    @Test
+    void aStaleGetUnderThePrefixIsASessionReadWhileTheWatchCannotAnswerIt() {
+        assertThat(get(STALE).finds("a", 5).level).as("before the watch").isEqualTo(Consistency.SESSION);
+        watchAndRead();
+        nanos += 4_000_000_000L;
+        put("b").complete(new PutResult(SHARD, 6, 2));
+
+        Get afterPause = get(STALE).finds("b", 6);
+        assertThat(afterPause.level).isEqualTo(Consistency.SESSION);
+        assertThat(afterPause.result.join().freshness().consistency()).isEqualTo(STALE);
+        assertThat(new Get(Bytes.utf8("other"), STALE).level).isEqualTo(STALE);
+    }
 }

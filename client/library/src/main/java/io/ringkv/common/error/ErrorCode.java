@@ -214,7 +214,7 @@ public enum ErrorCode {
             "Retry later; run ringkv status if the error persists."),
     TOO_MANY_WATCHES(
             609,
-            "The server has reached its limit of 10000 watches.",
+            "A shard has reached its limit of 10000 watches, or the server its memory for them.",
             "Watch a prefix instead of many keys, or add servers."),
     TOO_MANY_LEASES(610, "The shard has reached its limit of 100000 leases.", "Attach several keys to one lease."),
     SIGN_IN_THROTTLED(

@@ -119,8 +119,14 @@ public final class Limits {
     /** Maximum number of leases of a shard. */
     public static final int MAX_LEASES = 100_000;
 
-    /** Maximum number of watches that wait on one server. A watch of a prefix counts once for each shard. */
+    /** Maximum number of watch requests that wait at one shard. From feature level 3, a client's watches share requests. */
     public static final int MAX_WATCHES = 10_000;
+
+    /** Maximum number of keys and prefixes in one watch request. */
+    public static final int MAX_WATCH_FILTERS = 512;
+
+    /** The size of the ticket that orders the waiters for a lock. */
+    public static final int LOCK_TICKET_BYTES = 24;
 
     /** The default timeout of a request. */
     public static final int DEFAULT_REQUEST_TIMEOUT_MILLIS = 5_000;

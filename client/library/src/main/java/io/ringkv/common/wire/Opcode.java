@@ -31,6 +31,7 @@ public enum Opcode {
     VERSIONS(Form.READ, 2, Sender.CLIENTS, Traffic.CONTROL),
     LEASES(Form.READ, 2, Sender.CLIENTS, Traffic.CONTROL),
     CLAIM(Form.READ, 3, Sender.CLIENTS, Traffic.CONTROL),
+    AWAIT_LOCK(Form.READ, 3, Sender.CLIENTS, Traffic.CONTROL),
     OPEN(Form.REPEATABLE, 1, Sender.CLIENTS, Traffic.CONTROL),
     CLOSE(Form.SESSION, 1, Sender.CLIENTS, Traffic.CONTROL),
     RESOLVE(Form.SESSION, 1, Sender.CLIENTS, Traffic.CONTROL),

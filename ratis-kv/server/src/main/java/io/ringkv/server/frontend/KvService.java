@@ -18,7 +18,6 @@ import io.ringkv.server.frontend.codec.WireBuffer;
 import io.ringkv.server.frontend.read.Freshness;
 import io.ringkv.server.frontend.read.ReadExecutor;
 import io.ringkv.server.frontend.read.ReadThreads;
-import io.ringkv.server.frontend.read.RevisionWaits;
 import io.ringkv.server.frontend.write.LeaseCheck;
 import io.ringkv.server.lock.LockQueues;
 import io.ringkv.server.replica.ReplicaHost;
@@ -36,7 +35,6 @@ public final class KvService {
     private final RequestDispatcher dispatcher;
     private final Handshake handshake;
     private final ClientStreams streams;
-    private final RevisionWaits revisionWaits;
     private final ReadExecutor reads;
     private final ShardBatchers batchers;
     private final ReplicaHost host;
@@ -45,7 +43,6 @@ public final class KvService {
         this.loops = parts.loops();
         this.host = parts.host();
         this.batchers = parts.batchers();
-        this.revisionWaits = new RevisionWaits(parts.clock(), parts.settings());
         this.streams = new ClientStreams(parts.settings(), parts.metrics(), parts.clock(), context.resultBytes());
         this.handshake = new Handshake(
                 parts.cluster(),
@@ -56,7 +53,6 @@ public final class KvService {
         this.reads = new ReadExecutor(
                 context,
                 parts.barrier(),
-                revisionWaits,
                 parts.readThreads(),
                 task -> EventLoops.running(loops).execute(task),
                 parts.freshness());
@@ -174,7 +170,6 @@ public final class KvService {
     public void sweep() {
         batchers.sweep(host);
         locks().sweep();
-        revisionWaits.sweep();
         reads.sweep();
     }
 

@@ -5,6 +5,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.KeyFilterIndex;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangeType;
@@ -25,10 +27,7 @@ import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.history.HistoryKeys;
 import io.ringkv.server.shard.history.OldVersion;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,30 +44,6 @@ public final class HistoryQueries {
 
     private HistoryQueries() {}
 
-    /**
-     * The keys that have changed.
-     *
-     * @param revision the revision up to which they are complete
-     */
-    public record ChangedKeys(List<ByteString> keys, long revision) {}
-
-    /** The keys that have changed after a revision; empty if that is not known cheaply. */
-    public static Optional<ChangedKeys> changedKeys(ShardView view, long after) {
-        long last = view.meta().revision();
-        if (after < view.summary().historyFloor(view.meta()) || last - after > Limits.MAX_ENTRY_OPERATIONS) {
-            return Optional.empty();
-        }
-        List<ByteString> keys = new ArrayList<>();
-        for (long revision = after + 1; revision <= last; revision++) {
-            ChangeRecord record = changeRecord(view, revision);
-            if (record == null) {
-                return Optional.empty();
-            }
-            record.getItemsList().forEach(item -> keys.add(item.getKey()));
-        }
-        return Optional.of(new ChangedKeys(keys, last));
-    }
-
     /** The change record of a revision; null if it is not kept. */
     public static @Nullable ChangeRecord changeRecord(ShardView view, long revision) {
         byte[] stored = view.record(HistoryKeys.change(revision));
@@ -76,8 +51,9 @@ public final class HistoryQueries {
     }
 
     /** A page of changes after a revision, which is at least that of the operation. */
-    public static QueryResult changes(ShardView view, ChangesOp operation, long after) {
+    public static QueryResult changes(ShardView view, ChangesOp operation, long checked) {
         TokenRange range = ShardMapMessages.fromMessage(operation.getRange());
+        long after = operation.getFromNow() ? view.meta().revision() : checked;
         QueryResult refusal = check(view, range, after);
         if (refusal != null) {
             return refusal;
@@ -86,6 +62,10 @@ public final class HistoryQueries {
         long last = Math.min(view.meta().revision(), after + STEPS_MAX);
         long revision = after;
         long bytes = 0;
+        KeyFilterIndex<Boolean> filters = new KeyFilterIndex<>();
+        if (revision < last) {
+            KeyFilter.of(operation).forEach(filter -> filters.add(filter, true));
+        }
         while (revision < last && bytes < Limits.MAX_PAGE_BYTES) {
             ChangeRecord record = changeRecord(view, ++revision);
             if (record == null) {
@@ -93,8 +73,7 @@ public final class HistoryQueries {
             }
             for (ChangeRecord.Item item : record.getItemsList()) {
                 ByteString key = item.getKey();
-                if ((operation.getPrefix() ? key.startsWith(operation.getKey()) : key.equals(operation.getKey()))
-                        && range.contains(KeyHash.token(key.toByteArray()))) {
+                if (!filters.matching(key).isEmpty() && range.contains(KeyHash.token(key.toByteArray()))) {
                     Change change = changeAt(view, item, revision);
                     if (change == null) {
                         return gone(view, after);

@@ -3,7 +3,10 @@ package io.ringkv.server.shard;
 import io.ringkv.rpc.ChangeType;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.ExpiryIndex;
+import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.history.HistoryLog;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +18,7 @@ public final class EntryChanges {
     private final ShardState state;
     private final RecordSource records;
     private final HistoryLog history = new HistoryLog(this);
+    private final List<byte[]> changedKeys = new ArrayList<>();
     private ChangeSet changes = ChangeSet.EMPTY;
     private long revision;
 
@@ -34,8 +38,10 @@ public final class EntryChanges {
         history.endEntry();
         ShardMeta meta = state.meta();
         if (meta != null && meta.revision() != revision) {
+            state.noteChanges(new ChangedKeys(meta.revision(), revision, changedKeys));
             state.setMeta(meta.withRevision(revision));
         }
+        changedKeys.clear();
         ChangeSet finished = changes;
         changes = ChangeSet.EMPTY;
         return finished;
@@ -119,6 +125,7 @@ public final class EntryChanges {
         }
         ExpiryIndex.update(this, dataKey, before, after);
         history.note(dataKey, before, type);
+        changedKeys.add(dataKey);
         change(dataKey, before, after);
     }
 

@@ -3,6 +3,7 @@ package io.ringkv.server.shard;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
+import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.txn.TransactionTable;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +24,7 @@ public final class ShardState {
     private ControlRecord control = ControlRecord.getDefaultInstance();
     private InternalCounts internal = InternalCounts.NONE;
     private long lastDeleteRevision;
+    private ChangedKeys lastChanges = ChangedKeys.NONE;
     private long dataBytes;
 
     /** Identity, range, epochs and counters; null before CREATE_SHARD. */
@@ -88,7 +90,17 @@ public final class ShardState {
 
     public ShardSummary summary() {
         return new ShardSummary(
-                control, internal, lastDeleteRevision, transactions, attachedLeases.view(), endedLeases.view());
+                control,
+                internal,
+                lastDeleteRevision,
+                transactions,
+                attachedLeases.view(),
+                endedLeases.view(),
+                lastChanges);
+    }
+
+    void noteChanges(ChangedKeys changed) {
+        lastChanges = changed;
     }
 
     void noteDelete(long revision) {

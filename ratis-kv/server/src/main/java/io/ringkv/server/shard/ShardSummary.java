@@ -2,6 +2,7 @@ package io.ringkv.server.shard;
 
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
+import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.txn.TransactionTable;
 
 /**
@@ -13,6 +14,7 @@ import io.ringkv.server.shard.txn.TransactionTable;
  * @param transactions a live view, which has at least the locks of this state
  * @param attachedLeases the leases that keys were last attached to
  * @param endedLeases the leases of this shard that ended last
+ * @param lastChanges of the latest entry that consumed a revision
  */
 public record ShardSummary(
         ControlRecord control,
@@ -20,7 +22,8 @@ public record ShardSummary(
         long lastDeleteRevision,
         TransactionTable transactions,
         RecentLeases.View attachedLeases,
-        RecentLeases.View endedLeases) {
+        RecentLeases.View endedLeases,
+        ChangedKeys lastChanges) {
     /** The revision from which a shard at this revision has its history. */
     public long historyFloor(ShardMeta meta) {
         return control.getHistoryOn() ? control.getHistoryFloor() : meta.revision();

@@ -117,6 +117,11 @@ final class AccessMatrixIT {
             CHANGES READER ChangesOp key: 'app/k' range { }
             CHANGES READER ChangesOp key: 'app/' prefix: true range { }
             CHANGES ADMIN ChangesOp key: 'app' prefix: true range { }
+            CHANGES READER ChangesOp key: 'app/k' more_keys: 'app/l' more_prefixes: 'app/' range { }
+            CHANGES ADMIN ChangesOp key: 'app/k' more_keys: 'other' range { }
+            CHANGES ADMIN ChangesOp key: 'app/k' more_prefixes: 'app' range { }
+            AWAIT_LOCK WRITER AwaitLockOp key: 'app/k'
+            AWAIT_LOCK ADMIN AwaitLockOp key: 'inbox/k'
             VERSIONS READER VersionsOp key: 'app/k'
             RETAIN USER RetainOp
             RETAIN ADMIN RetainOp settings { }

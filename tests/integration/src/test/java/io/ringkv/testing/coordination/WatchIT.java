@@ -6,13 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClusterHistory;
+import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchBatch;
 import io.ringkv.client.WatchCursor;
 import io.ringkv.client.WatchEvent;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.Await;
 import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
 import java.time.Duration;
@@ -195,6 +198,64 @@ class WatchIT {
         }
         for (String text : List.of("", "rkw1_", "rkw1_!", cursor.toString().substring(0, 40))) {
             assertThatThrownBy(() -> WatchCursor.parse(text)).hasMessageContaining("CURSOR_INVALID");
+        }
+    }
+
+    @Test
+    void aListingAndASlowConsumerOutlastTheHistoryOfOtherKeys(EmbeddedCluster cluster) {
+        ClusterHistory history = cluster.client().history().withTimeout(TIMEOUT);
+        List.of("slow/same", "slow/changed", "slow/deleted").forEach(key -> put(cluster, key, "1"));
+        try (Watch listing = watch(cluster, WatchRequest.prefix("slow/").withListing());
+                Watch slow = watch(cluster, WatchRequest.prefix("slow/"))) {
+            put(cluster, "slow/changed", "2");
+            cluster.client().delete("slow/deleted", PATIENT).join();
+            Map<String, Long> others = new TreeMap<>();
+            IntStream.range(0, 30).forEach(i -> others.put("other" + i, put(cluster, "other" + i, "x")));
+            history.configure(false, Duration.ofSeconds(4)).join();
+            others.forEach((key, revision) ->
+                    Await.until(() -> history.changes(Bytes.utf8(key), 1).join().floor() >= revision));
+            history.configure(false, Duration.ofMinutes(10)).join();
+
+            assertThat(take(listing.iterator(), 3))
+                    .containsExactlyInAnyOrder("listed slow/same=1", "listed slow/changed=2", "Synced");
+            assertThat(take(slow.iterator(), 2)).containsExactlyInAnyOrder("slow/changed=2", "deleted slow/deleted");
+            put(cluster, "slow/same", "3");
+            assertThat(take(listing.iterator(), 1)).containsExactly("slow/same=3");
+            assertThat(take(slow.iterator(), 1)).containsExactly("slow/same=3");
+        }
+    }
+
+    @Test
+    void aConsumerThatLagsByMoreThanTheBufferMissesNothing(EmbeddedCluster cluster) {
+        try (Watch watch = watch(cluster, WatchRequest.key("large"))) {
+            List<Long> revisions = IntStream.range(0, 20)
+                    .mapToObj(i -> put(cluster, "large", "x".repeat(100_000)))
+                    .toList();
+
+            assertThat(Stream.generate(watch.iterator()::next)
+                            .limit(20)
+                            .map(event -> ((WatchEvent.Put) event).entry().modRevision()))
+                    .containsExactlyElementsOf(revisions);
+        }
+    }
+
+    @Test
+    void watchesBeyondTheLimitOfRequestsShareThemAndEachGetsItsOwnChanges(EmbeddedCluster cluster) {
+        try (RingKvClient client = cluster.newClient()) {
+            List<Watch> watches = IntStream.rangeClosed(0, Limits.MAX_WATCHES)
+                    .mapToObj(i -> client.watch(WatchRequest.prefix("idle/" + i).withTimeout(TIMEOUT)))
+                    .toList()
+                    .stream()
+                    .map(CompletableFuture::join)
+                    .toList();
+            put(cluster, "idle/1234", "v");
+
+            for (int matching : List.of(1, 12, 123, 1234)) {
+                assertThat(take(watches.get(matching).iterator(), 1)).containsExactly("idle/1234=v");
+            }
+            assertThat(watches.stream().map(Watch::next).toList().stream().map(CompletableFuture::join))
+                    .allMatch(
+                            batch -> batch.events().isEmpty() && batch.cursor().isPresent());
         }
     }
 }

@@ -103,7 +103,8 @@ final class WrongIsolation {
                                 summary.lastDeleteRevision(),
                                 withoutLocks(summary.transactions()),
                                 summary.attachedLeases(),
-                                summary.endedLeases())
+                                summary.endedLeases(),
+                                summary.lastChanges())
                         : summary;
             }
         };
@@ -210,7 +211,8 @@ final class WrongIsolation {
                         0,
                         summary.transactions(),
                         summary.attachedLeases(),
-                        summary.endedLeases());
+                        summary.endedLeases(),
+                        summary.lastChanges());
             }
         };
     }

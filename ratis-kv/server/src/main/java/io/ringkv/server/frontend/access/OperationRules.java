@@ -9,6 +9,8 @@ import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.BatchOp;
 import io.ringkv.rpc.ChangesOp;
@@ -65,7 +67,9 @@ public final class OperationRules {
             case OPERATION_TYPE_SET_EXPIRY -> setExpiry(message(SetExpiryOp.class));
             // The id of a transaction contains that of a session, which cannot be guessed.
             case OPERATION_TYPE_COMMIT, OPERATION_TYPE_ABORT -> null;
-            case OPERATION_TYPE_CHANGES -> changes(message(ChangesOp.class));
+            case OPERATION_TYPE_CHANGES ->
+                first(KeyFilter.of(message(ChangesOp.class)).stream().map(this::filter));
+            case OPERATION_TYPE_AWAIT_LOCK -> key(message(AwaitLockOp.class).getKey(), true, true);
             case OPERATION_TYPE_VERSIONS -> key(message(VersionsOp.class).getKey(), true, false);
             case OPERATION_TYPE_RETAIN -> isPlain(message(RetainOp.class)) ? null : admin();
             case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE -> admin();
@@ -165,11 +169,11 @@ public final class OperationRules {
         return !retain.hasSettings() && retain.getPin() == 0 && retain.getUnpin() == 0;
     }
 
-    private @Nullable String changes(ChangesOp changes) {
-        if (!changes.getPrefix()) {
-            return key(changes.getKey(), true, false);
+    private @Nullable String filter(KeyFilter filter) {
+        if (!filter.isPrefix()) {
+            return key(filter.key(), true, false);
         }
-        byte[] prefix = changes.getKey().toByteArray();
+        byte[] prefix = filter.key().toByteArray();
         return rights.mayReadPrefix(prefix)
                 ? null
                 : "the right to read all keys with the prefix " + text(prefix, 0, prefix.length);

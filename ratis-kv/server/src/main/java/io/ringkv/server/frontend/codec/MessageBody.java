@@ -11,7 +11,9 @@ import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ClaimOp;
@@ -80,11 +82,8 @@ public record MessageBody(
                         "keeps history for more than 365 days");
                 yield toShard(retain);
             }
-            case OPERATION_TYPE_CHANGES -> {
-                ChangesOp changes = body.parse(ChangesOp.parser());
-                LimitChecks.checkKeyLength(Math.max(changes.getKey().size(), changes.getPrefix() ? 1 : 0));
-                yield toShard(changes);
-            }
+            case OPERATION_TYPE_CHANGES -> changes(body.parse(ChangesOp.parser()), body);
+            case OPERATION_TYPE_AWAIT_LOCK -> awaitLock(body.parse(AwaitLockOp.parser()), body);
             case OPERATION_TYPE_VERSIONS -> {
                 VersionsOp versions = body.parse(VersionsOp.parser());
                 body.require(versions.getBeforeRevision() >= 0, "has a revision above 2^63");
@@ -146,6 +145,23 @@ public record MessageBody(
             body.checkLease(set.getLease());
         }
         return toToken(set, List.of(tokenOfKey(set.getKey())), false);
+    }
+
+    private static MessageBody changes(ChangesOp changes, Source body) {
+        body.require(
+                changes.getMoreKeysCount() + changes.getMorePrefixesCount() < Limits.MAX_WATCH_FILTERS,
+                "has more than " + Limits.MAX_WATCH_FILTERS + " keys and prefixes");
+        KeyFilter.of(changes)
+                .forEach(filter ->
+                        LimitChecks.checkKeyLength(Math.max(filter.key().size(), filter.isPrefix() ? 1 : 0)));
+        return toShard(changes);
+    }
+
+    private static MessageBody awaitLock(AwaitLockOp await, Source body) {
+        body.require(
+                await.getTicket().isEmpty() || await.getTicket().size() == Limits.LOCK_TICKET_BYTES,
+                "has a ticket whose size is not " + Limits.LOCK_TICKET_BYTES + " bytes");
+        return toToken(await, List.of(tokenOfKey(await.getKey())), false);
     }
 
     private static MessageBody load(LoadOp load) {

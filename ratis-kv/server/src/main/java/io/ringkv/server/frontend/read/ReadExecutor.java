@@ -53,7 +53,6 @@ public final class ReadExecutor {
 
     private final FrontendContext context;
     private final ReadBarrier barrier;
-    private final RevisionWaits revisionWaits;
     private final ReadQueue lightReads;
     private final ReadQueue heavyReads;
     private final Freshness freshness;
@@ -62,20 +61,14 @@ public final class ReadExecutor {
 
     /** @param loop runs a task after the current task of the caller's event loop */
     public ReadExecutor(
-            FrontendContext context,
-            ReadBarrier barrier,
-            RevisionWaits revisionWaits,
-            ReadThreads threads,
-            Executor loop,
-            Freshness freshness) {
+            FrontendContext context, ReadBarrier barrier, ReadThreads threads, Executor loop, Freshness freshness) {
         this.context = context;
         this.barrier = barrier;
-        this.revisionWaits = revisionWaits;
         // The memory budget for unanswered requests bounds this queue.
         this.lightReads = new ReadQueue(threads, threads.forGets(), Integer.MAX_VALUE, loop, context.clock());
         this.heavyReads = new ReadQueue(threads, threads.forScans(), HEAVY_QUEUED_MAX, loop, context.clock());
         this.freshness = freshness;
-        this.parked = new ParkedReads(context.clock());
+        this.parked = new ParkedReads(context.clock(), context.settings());
     }
 
     /** Takes over a read that was checked: it will be answered. */
@@ -83,14 +76,28 @@ public final class ReadExecutor {
         ReadRequest read = new ReadRequest(exchange, replica, body, this);
         switch (exchange.request().consistency) {
             case Consistency.CONSISTENCY_LINEARIZABLE_VALUE -> barrier.confirm(replica, read);
-            case Consistency.CONSISTENCY_SESSION_VALUE -> revisionWaits.await(read);
+            case Consistency.CONSISTENCY_SESSION_VALUE -> parked.awaitRevision(read);
             default -> run(read);
         }
     }
 
-    /** Passes a read to the barrier, whatever consistency it asked for. */
-    void confirm(ReadRequest read) {
-        barrier.confirm(read.replica(), read);
+    /** Continues a session read whose wait for its revision is over. */
+    void revisionWaitEnded(ReadRequest read) {
+        long wanted = read.exchange().request().minimumRevision;
+        if (read.hasRevision()) {
+            run(read);
+        } else if (read.replica().serving() && wanted != Long.MAX_VALUE && !isAbandoned(read)) {
+            // Even the leader lacks the revision, as after a restore from an older copy. A linearizable read returns
+            // every write that still exists. A client asks for the highest revision to rule out an old incarnation.
+            barrier.confirm(read.replica(), read);
+        } else {
+            refuse(
+                    read,
+                    Refusal.of(
+                            ErrorCode.REPLICA_BEHIND,
+                            "The replica of shard " + read.replica().shard() + " on this server did not reach revision "
+                                    + Long.toUnsignedString(wanted) + " in time"));
+        }
     }
 
     /** Rejects the queued reads whose clients are no longer waiting. */
@@ -112,7 +119,7 @@ public final class ReadExecutor {
         EncodedReply answer = execute(read, true);
         if (answer == null) {
             lightReads.offer(read);
-        } else if (!park(read, answer)) {
+        } else if (!parked.park(read, answer)) {
             read.exchange().answer(answer, context.clock().nanos());
             read.replies().flush();
         }
@@ -124,7 +131,7 @@ public final class ReadExecutor {
             return;
         }
         EncodedReply answer = Objects.requireNonNull(execute(read, false));
-        if (park(read, answer)) {
+        if (parked.park(read, answer)) {
             return;
         }
         if (answer.bodySize() < LARGE_RESULT_BYTES) {
@@ -137,22 +144,6 @@ public final class ReadExecutor {
                 read.exchange().answer(answer, context.clock().nanos());
             }
         }
-    }
-
-    /** Takes over a read that should wait for a later entry instead of getting this answer. */
-    private boolean park(ReadRequest read, EncodedReply answer) {
-        if (!parked.isWorthWaiting(read, answer)) {
-            return false;
-        }
-        if (!parked.park(read, answer)) {
-            refuse(
-                    read,
-                    Refusal.busy(
-                            ErrorCode.TOO_MANY_WATCHES,
-                            ErrorCode.TOO_MANY_WATCHES.meaning(),
-                            context.settings().retryAfterMillis()));
-        }
-        return true;
     }
 
     /** Rejects a read that its queue will not execute. */
@@ -237,6 +228,12 @@ public final class ReadExecutor {
     private @Nullable EncodedReply execute(ReadRequest read, boolean heapOnly) {
         Exchange exchange = read.exchange();
         try {
+            if (read.lockPoll() != null && !parked.joinLockQueue(read)) {
+                return EncodedReply.of(Refusal.busy(
+                        ErrorCode.OVERLOADED,
+                        "The shard has reached its limit of " + AcquireQueues.WAITERS_MAX + " waiters for locks",
+                        context.settings().retryAfterMillis()));
+            }
             ShardReader reader = read.reader();
             boolean stale = exchange.request().consistency == Consistency.CONSISTENCY_STALE_VALUE;
             // Get the bound before reading: the read then sees this state or a later one.

@@ -3,15 +3,18 @@ package io.ringkv.server.frontend.read;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ReplyTarget;
+import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.Refusal;
 import io.ringkv.server.frontend.codec.MessageBody;
 import io.ringkv.server.frontend.codec.OperationBody;
 import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.txn.TransactionTable;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +39,15 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     /** For a watch: there is no matching change after the operation's revision and up to this one. */
     long watchedRevision;
 
+    /** For a watch that begins: the revision when it was first executed; -1 before. */
+    long startRevision = -1;
+
+    /** Whether it is a session read that waits for the revision that its client has seen. */
+    boolean awaitsRevision;
+
+    /** For AWAIT_LOCK: its place in the queue; null before it is first executed. */
+    AcquireQueues.@Nullable Poll place;
+
     /** Until when it may be parked; null if it never was. */
     @Nullable
     Long waitsUntilNanos;
@@ -46,6 +58,9 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         this.reader = replica.reader();
         this.body = body;
         this.reads = reads;
+        if (body.parsed() != null && body.parsed().message() instanceof ChangesOp changes) {
+            watchedRevision = changes.getAfterRevision();
+        }
     }
 
     Exchange exchange() {
@@ -71,16 +86,43 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
         return parsed != null && parsed.message() instanceof ChangesOp changes ? changes : null;
     }
 
-    /** Whether it must not be parked any longer. A watch leaves a replica that no longer leads. */
+    /** The operation if it waits for a distributed lock; otherwise null. */
+    @Nullable
+    AwaitLockOp lockPoll() {
+        MessageBody parsed = body.parsed();
+        return parsed != null && parsed.message() instanceof AwaitLockOp await ? await : null;
+    }
+
+    /** Whether the replica has applied the revision that the client has seen. */
+    boolean hasRevision() {
+        try {
+            ShardMeta meta = reader.meta();
+            return meta != null && Long.compareUnsigned(meta.revision(), exchange.request().minimumRevision) >= 0;
+        } catch (EngineClosedException e) {
+            return false;
+        }
+    }
+
+    /** Whether it must not be parked any longer. A long poll leaves a replica that no longer leads. */
     boolean hasWaitedEnough(long nowNanos) {
         return (waitsUntilNanos != null && waitsUntilNanos - nowNanos <= 0)
                 || !exchange.sink().isOpen()
-                || (watch() != null && !replica.serving());
+                || ((watch() != null || place != null) && !replica.serving());
     }
 
-    /** Serves it as a linearizable read. */
-    void confirm() {
-        reads.confirm(this);
+    /** Continues it after it was parked. */
+    void resume() {
+        if (awaitsRevision) {
+            awaitsRevision = false;
+            waitsUntilNanos = null;
+            reads.revisionWaitEnded(this);
+        } else {
+            serve();
+        }
+    }
+
+    void refuseWith(Refusal refusal) {
+        reads.refuse(this, refusal);
     }
 
     @Override

@@ -1,50 +1,61 @@
 package io.ringkv.server.frontend.read;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import io.ringkv.common.error.ErrorCode;
-import io.ringkv.rpc.ChangesOp;
+import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.server.engine.EngineClosedException;
 import io.ringkv.server.engine.ShardReader;
-import io.ringkv.server.query.HistoryQueries;
 import io.ringkv.server.replica.ShardReplica;
+import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.history.ChangedKeys;
 import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * The parked reads of one replica. After each entry it reads the changed keys once for all watches, and wakes only those
- * that match. Thread-safe; reads are executed outside its lock.
+ * The parked reads of one replica. After each entry it looks up the changed keys, and wakes only the watches and lock
+ * waiters that they concern. Thread-safe; reads are executed outside its lock.
  *
  * <p>Invariant: no parked watch has a matching change after its own revision and up to {@code checked}.
  */
 final class ReplicaWaiters {
+    /** A session read is refused when this many reads are blocked. */
+    static final int SESSION_READS_MAX = 10_000;
+
     private final ShardReplica replica;
     private final ShardReader reader;
-    private final AtomicInteger watches;
-    private final List<ReadRequest> locked = new ArrayList<>();
-    private final Map<ByteString, List<ReadRequest>> byKey = new HashMap<>();
-    private final Map<ByteString, List<ReadRequest>> byPrefix = new HashMap<>();
+    private final ParkedWatches watches;
+
+    /** The reads that wait for a revision or for a transaction's lock. */
+    private final List<ReadRequest> blocked = new ArrayList<>();
+
+    // What the current update has woken.
+    private final List<ReadRequest> due = new ArrayList<>();
+    private final List<Runnable> duePolls = new ArrayList<>();
+
+    private final AcquireQueues queues = new AcquireQueues(duePolls::add);
     private long checked;
     private int arriving;
 
     /** Whether the replica has a callback of this instance. */
     private boolean listening;
 
-    /** @param watches counts the parked watches of the server */
-    ReplicaWaiters(ShardReplica replica, ShardReader reader, AtomicInteger watches) {
+    /** The callback has run for all log indexes below this one. */
+    private long nextIndex;
+
+    ReplicaWaiters(ShardReplica replica, ShardReader reader, ParkedWatches watches) {
         this.replica = replica;
         this.reader = reader;
         this.watches = watches;
     }
 
-    /** Announces a call of {@link #add}. */
+    /** Announces a call of one of the methods that take a read or a poll. */
     synchronized ReplicaWaiters use() {
         arriving++;
         return this;
@@ -54,137 +65,140 @@ final class ReplicaWaiters {
         return arriving == 0 && !listening;
     }
 
-    /** Parks a read, or executes it again if what it waits for has happened since it was executed. */
-    void add(ReadRequest read) {
-        boolean isParked;
-        boolean mustListen;
-        long index = 0;
-        synchronized (this) {
-            arriving--;
-            try {
-                index = reader.appliedIndex();
-                isParked = tryPark(read);
-            } catch (EngineClosedException e) {
-                isParked = false;
-            }
-            mustListen = isParked && !listening;
-            listening |= isParked;
-        }
-        if (!isParked) {
-            read.serve();
-        } else if (mustListen) {
-            listen(index);
-        }
+    /** Parks a read until its revision is applied or its lock released; false if there are too many. */
+    boolean addBlocked(ReadRequest read) {
+        return arrive(() -> (!read.awaitsRevision || blocked.size() < SESSION_READS_MAX)
+                && (isBlocked(read) ? blocked : due).add(read));
     }
 
-    private boolean tryPark(ReadRequest read) {
-        ChangesOp watch = read.watch();
-        if (watch == null) {
-            return isStillLocked(read) && locked.add(read);
-        }
-        ShardMeta meta = reader.meta();
-        if (meta == null || meta.revision() != read.watchedRevision) {
-            return false;
-        }
-        checked = hasWatches() ? checked : meta.revision();
-        watches.incrementAndGet();
-        return (watch.getPrefix() ? byPrefix : byKey)
-                .computeIfAbsent(watch.getKey(), first -> new ArrayList<>())
-                .add(read);
+    /** Parks a watch, or executes it again if it has missed an entry; false if there are too many. */
+    boolean addWatch(ReadRequest read, List<KeyFilter> filters) {
+        return arrive(() -> read.watchedRevision < checked ? due.add(read) : watches.add(read, filters));
     }
 
-    private boolean isStillLocked(ReadRequest read) {
-        TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
-        TransactionTable.Lock now = reader.summary().transactions().lockOf(awaited.dataKey());
-        return now != null && now.prepareId() == awaited.prepareId();
+    /** See {@link AcquireQueues#join}. */
+    boolean join(AcquireQueues.Poll poll, long nowNanos) {
+        return arrive(() -> queues.join(poll, nowNanos));
     }
 
-    private boolean hasWatches() {
-        return !byKey.isEmpty() || !byPrefix.isEmpty();
-    }
-
-    private void listen(long index) {
-        replica.whenApplied(index, () -> applied(index), this::closed);
-    }
-
-    private void applied(long index) {
-        List<ReadRequest> due = new ArrayList<>();
-        long next = index + 1;
-        boolean goesOn;
-        synchronized (this) {
-            try {
-                // A later entry that is visible may not have released its locks yet, so wait for its end too.
-                next = Math.max(next, reader.appliedIndex());
-                locked.removeIf(read -> !isStillLocked(read) && due.add(read));
-                takeChanged(due);
-            } catch (EngineClosedException e) {
-                take(read -> true, due);
-            }
-            listening = hasWatches() || !locked.isEmpty();
-            goesOn = listening;
-        }
-        due.forEach(ReadRequest::serve);
-        if (goesOn) {
-            listen(next);
-        }
-    }
-
-    private void takeChanged(List<ReadRequest> due) {
-        if (!hasWatches()) {
-            return;
-        }
-        long after = checked;
-        HistoryQueries.ChangedKeys changed = Objects.requireNonNullElse(
-                        reader.queryHeap(view -> HistoryQueries.changedKeys(view, after)),
-                        Optional.<HistoryQueries.ChangedKeys>empty())
-                .orElse(null);
-        if (changed == null) {
-            takeWatches(read -> true, due);
-            return;
-        }
-        List<ReadRequest> woken = new ArrayList<>();
-        for (ByteString key : changed.keys()) {
-            woken.addAll(Objects.requireNonNullElse(byKey.remove(key), List.of()));
-            byPrefix.entrySet().removeIf(prefix -> key.startsWith(prefix.getKey()) && woken.addAll(prefix.getValue()));
-        }
-        unpark(woken, due);
-        checked = changed.revision();
-    }
-
-    private void takeWatches(Predicate<ReadRequest> condition, List<ReadRequest> due) {
-        List<ReadRequest> woken = new ArrayList<>();
-        for (Map<ByteString, List<ReadRequest>> index : List.of(byKey, byPrefix)) {
-            index.values().forEach(reads -> reads.removeIf(read -> condition.test(read) && woken.add(read)));
-            index.values().removeIf(List::isEmpty);
-        }
-        unpark(woken, due);
-    }
-
-    private void unpark(List<ReadRequest> woken, List<ReadRequest> due) {
-        woken.forEach(read -> read.watchedRevision = Math.max(read.watchedRevision, checked));
-        watches.addAndGet(-woken.size());
-        due.addAll(woken);
-    }
-
-    private void take(Predicate<ReadRequest> condition, List<ReadRequest> due) {
-        locked.removeIf(read -> condition.test(read) && due.add(read));
-        takeWatches(condition, due);
+    /** See {@link AcquireQueues#executed}. */
+    boolean executed(AcquireQueues.Poll poll, long revision, boolean mayWait) {
+        return arrive(() -> queues.executed(poll, revision, mayWait));
     }
 
     void wakeOverdue(long nowNanos) {
-        List<ReadRequest> due = new ArrayList<>();
+        update(() -> {
+            take(read -> read.hasWaitedEnough(nowNanos));
+            queues.sweep(nowNanos);
+            return true;
+        });
+    }
+
+    private boolean arrive(BooleanSupplier change) {
+        return update(() -> {
+            arriving--;
+            if (!listening) {
+                catchUp();
+            }
+            return change.getAsBoolean();
+        });
+    }
+
+    /** Makes a change under the lock. Then continues the reads that it has woken, and listens if any still wait. */
+    private boolean update(BooleanSupplier change) {
+        boolean result;
+        boolean mustListen;
+        long index;
+        List<Runnable> woken;
         synchronized (this) {
-            take(read -> read.hasWaitedEnough(nowNanos), due);
+            result = change.getAsBoolean();
+            woken = new ArrayList<>(duePolls);
+            due.forEach(read -> woken.add(read::resume));
+            due.clear();
+            duePolls.clear();
+            mustListen = !listening && !(blocked.isEmpty() && watches.isEmpty() && queues.isEmpty());
+            listening |= mustListen;
+            index = nextIndex;
         }
-        due.forEach(ReadRequest::serve);
+        woken.forEach(Runnable::run);
+        if (mustListen) {
+            replica.whenApplied(index, () -> applied(index), this::closed);
+        }
+        return result;
+    }
+
+    private void applied(long index) {
+        update(() -> {
+            listening = false;
+            nextIndex = index + 1;
+            catchUp();
+            return true;
+        });
+    }
+
+    private void catchUp() {
+        try {
+            // A later entry that is visible may not have released its locks yet, so wait for its end too.
+            nextIndex = Math.max(nextIndex, reader.appliedIndex());
+            blocked.removeIf(read -> !isBlocked(read) && due.add(read));
+            ShardMeta meta = reader.meta();
+            if (meta != null && meta.revision() != checked) {
+                takeChanged(meta, reader.summary());
+            }
+        } catch (EngineClosedException e) {
+            take(read -> true);
+            queues.clear();
+        }
+    }
+
+    private boolean isBlocked(ReadRequest read) {
+        if (read.awaitsRevision) {
+            return !read.hasRevision();
+        }
+        try {
+            TransactionTable.Lock awaited = Objects.requireNonNull(read.awaitedLock);
+            TransactionTable.Lock now = reader.summary().transactions().lockOf(awaited.dataKey());
+            return now != null && now.prepareId() == awaited.prepareId();
+        } catch (EngineClosedException e) {
+            return false;
+        }
+    }
+
+    private void takeChanged(ShardMeta meta, ShardSummary summary) {
+        ChangedKeys changed = summary.lastChanges();
+        // The callback runs after each entry, so it misses one only in a race with another thread or after a snapshot.
+        boolean isComplete = changed.afterRevision() == checked && changed.revision() >= meta.revision();
+        if (!isComplete || checked < summary.historyFloor(meta)) {
+            watches.takeIf(read -> true, checked, due);
+        }
+        if (!isComplete) {
+            queues.allChanged(meta.revision());
+        } else if (!watches.isEmpty() || !queues.isEmpty()) {
+            for (byte[] dataKey : changed.dataKeys()) {
+                ByteString key = UnsafeByteOperations.unsafeWrap(
+                        dataKey, InternalKey.DATA_PREFIX_BYTES, dataKey.length - InternalKey.DATA_PREFIX_BYTES);
+                watches.takeMatching(key, checked, due);
+                queues.changed(key, changed.revision());
+            }
+        }
+        checked = isComplete ? changed.revision() : meta.revision();
+    }
+
+    private void take(Predicate<ReadRequest> condition) {
+        blocked.removeIf(read -> condition.test(read) && due.add(read));
+        watches.takeIf(condition, checked, due);
     }
 
     private void closed() {
         List<ReadRequest> all = new ArrayList<>();
-        synchronized (this) {
-            take(read -> true, all);
+        update(() -> {
             listening = false;
-        }
+            take(read -> true);
+            queues.clear();
+            all.addAll(due);
+            due.clear();
+            return true;
+        });
         all.forEach(read -> read.refuse(ErrorCode.UNAVAILABLE, null));
     }
 }

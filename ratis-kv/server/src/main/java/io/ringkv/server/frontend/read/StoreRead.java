@@ -1,8 +1,12 @@
 package io.ringkv.server.frontend.read;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.rpc.AwaitLockOp;
+import io.ringkv.rpc.AwaitLockResult;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.OperationType;
@@ -30,7 +34,9 @@ import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.txn.TransactionTable;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -58,8 +64,8 @@ final class StoreRead {
         OperationType type = read.exchange().type();
         OperationBody body = read.body();
         MessageBody parsed = body.parsed();
-        if (parsed == null && !ignoresLocks && body.keyCount() == 1) {
-            checkLock(read);
+        if (!ignoresLocks && reader.summary().transactions().hasLocks()) {
+            checkLocks(read);
         }
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             ShardMeta before = reader.meta();
@@ -99,15 +105,44 @@ final class StoreRead {
                 ErrorCode.UNAVAILABLE, "The shard's token range is not known on this server yet, or is changing"));
     }
 
+    /** Waits for the transactions that may have been acknowledged although this shard has not applied their writes. */
+    private static void checkLocks(ReadRequest read) {
+        MessageBody parsed = read.body().parsed();
+        if (parsed == null) {
+            if (read.body().keyCount() == 1) {
+                checkLock(read, InternalKey.data(read.body().key(0)));
+            }
+        } else if (parsed.message() instanceof VersionsOp versions) {
+            checkLock(read, InternalKey.data(versions.getKey()));
+        } else if (parsed.message() instanceof AwaitLockOp await) {
+            checkLock(read, InternalKey.data(await.getKey()));
+        } else if (parsed.message() instanceof ChangesOp changes && changes.getFromNow()) {
+            if (read.startRevision < 0) {
+                read.startRevision =
+                        Objects.requireNonNull(read.reader().meta()).revision();
+            }
+            KeyFilter.of(changes).forEach(filter -> checkEarlierLocks(read, filter));
+        }
+    }
+
+    /** Ignores the parts that were prepared after the read began, so that a stream of transactions cannot starve it. */
+    private static void checkEarlierLocks(ReadRequest read, KeyFilter filter) {
+        TransactionTable transactions = read.reader().summary().transactions();
+        TransactionTable.Lock lock = transactions.firstLock(InternalKey.data(filter.key()));
+        while (lock != null && filter.matches(ByteString.copyFrom(InternalKey.userKey(lock.dataKey())))) {
+            if (lock.prepareId() <= read.startRevision) {
+                throw new KeyLockedException(lock);
+            }
+            lock = transactions.firstLock(Arrays.copyOf(lock.dataKey(), lock.dataKey().length + 1));
+        }
+    }
+
     /**
      * A read of one key looks at its lock first and at its record second. It waits only for the first part that it meets: a
      * later one was prepared after the read began, so the read may be ordered before it.
      */
-    private static void checkLock(ReadRequest read) {
-        TransactionTable transactions = read.reader().summary().transactions();
-        TransactionTable.Lock lock = transactions.hasLocks()
-                ? transactions.lockOf(InternalKey.data(read.body().key(0)))
-                : null;
+    private static void checkLock(ReadRequest read, byte[] dataKey) {
+        TransactionTable.Lock lock = read.reader().summary().transactions().lockOf(dataKey);
         TransactionTable.Lock awaited = read.awaitedLock;
         if (lock != null && (awaited == null || awaited.prepareId() == lock.prepareId())) {
             throw new KeyLockedException(lock);
@@ -116,8 +151,18 @@ final class StoreRead {
 
     private static Function<ShardView, QueryResult> queryOf(Message operation, ReadRequest read) {
         if (operation instanceof ChangesOp changes) {
-            long after = read.waitsUntilNanos == null ? changes.getAfterRevision() : read.watchedRevision;
-            return view -> HistoryQueries.changes(view, changes, after);
+            return view -> HistoryQueries.changes(view, changes, read.watchedRevision);
+        }
+        if (operation instanceof AwaitLockOp await) {
+            AcquireQueues.Poll place = Objects.requireNonNull(read.place);
+            return view -> {
+                place.hasTurn = place.isFirst && view.record(InternalKey.data(await.getKey())) == null;
+                AwaitLockResult result = AwaitLockResult.newBuilder()
+                        .setTicket(place.ticket)
+                        .setTurn(place.hasTurn)
+                        .build();
+                return new QueryResult(ErrorCode.OK, view.meta().revision(), result, "");
+            };
         }
         if (operation instanceof ScanAtOp scan && read.exchange().type() == OperationType.OPERATION_TYPE_SCAN_LOADED) {
             return view -> HistoryQueries.scanAt(

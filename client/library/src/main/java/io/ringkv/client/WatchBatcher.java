@@ -1,0 +1,173 @@
+package io.ringkv.client;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import io.ringkv.client.operation.OperationRequest;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.TokenRange;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.KeyFilterIndex;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.rpc.Change;
+import io.ringkv.rpc.ChangesResult;
+import io.ringkv.rpc.OperationType;
+import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.RetainOp;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Sends the RETAIN and CHANGES requests of one user's watches. The ranges that need the same from a shard in one iteration
+ * of the event loop share a request. Idle ranges are answered together and so stay together, which makes the number of
+ * requests nearly independent of the number of idle watches. Runs on the client's event loop.
+ */
+final class WatchBatcher {
+    static final long RETRY_MILLIS = 200;
+
+    private static final int FILTER_BYTES_MAX = 64 << 10;
+
+    /** What a range asks its shard for. */
+    enum Step {
+        /** To keep history. */
+        RETAIN,
+        /** A first revision that includes all acknowledged transactions. */
+        START,
+        /** The next changes. */
+        POLL
+    }
+
+    /** @param revision see {@link WatchedRange#sharedRevision} */
+    private record Group(Step step, TokenRange tokens, long revision, Duration timeout) {}
+
+    private final Calls calls;
+    private List<WatchedRange> queued = new ArrayList<>();
+
+    WatchBatcher(Calls calls) {
+        this.calls = calls;
+    }
+
+    /** Whether the servers know shared requests and {@link Step#START}. */
+    boolean isSupported() {
+        ShardMap map = calls.core().router().map();
+        return map != null && map.activeLevel() >= FeatureLevel.LOCK_QUEUES;
+    }
+
+    /** Sends the range's next request soon, and reports the outcome to it. */
+    void add(WatchedRange range) {
+        if (queued.isEmpty()) {
+            calls.core().loop().later(this::flush);
+        }
+        queued.add(range);
+    }
+
+    private void flush() {
+        List<WatchedRange> ranges = queued;
+        queued = new ArrayList<>();
+        long now = calls.nanos();
+        boolean mayShare = isSupported();
+        Map<Group, List<WatchedRange>> groups = new LinkedHashMap<>();
+        for (WatchedRange range : ranges) {
+            TokenRange shard = range.fitToShard();
+            Group group = new Group(range.step(now), shard, range.sharedRevision(now), range.timeout());
+            if (mayShare) {
+                groups.computeIfAbsent(group, first -> new ArrayList<>()).add(range);
+            } else {
+                send(group, List.of(range));
+            }
+        }
+        groups.forEach(this::sendInParts);
+    }
+
+    private void sendInParts(Group group, List<WatchedRange> ranges) {
+        int from = 0;
+        int bytes = 0;
+        for (int to = 1; to <= ranges.size(); to++) {
+            bytes += ranges.get(to - 1).filter().key().size();
+            if (to == ranges.size() || to - from == Limits.MAX_WATCH_FILTERS || bytes >= FILTER_BYTES_MAX) {
+                send(group, ranges.subList(from, to));
+                from = to;
+                bytes = 0;
+            }
+        }
+    }
+
+    private void send(Group group, List<WatchedRange> ranges) {
+        TokenRange tokens = ranges.size() == 1 ? ranges.get(0).tokens() : group.tokens;
+        boolean retains = group.step == Step.RETAIN;
+        MessageLite body = retains
+                ? RetainOp.newBuilder()
+                        .setRange(ShardMapMessages.toMessage(tokens))
+                        .build()
+                : KeyFilter.toOperation(
+                                ranges.stream().map(WatchedRange::filter).toList())
+                        .setRange(ShardMapMessages.toMessage(tokens))
+                        .setFromNow(group.step == Step.START)
+                        .setAfterRevision(ranges.stream()
+                                .mapToLong(WatchedRange::revision)
+                                .min()
+                                .orElseThrow())
+                        .build();
+        OperationRequest request = Calls.bulkRequest(
+                retains ? OperationType.OPERATION_TYPE_RETAIN : OperationType.OPERATION_TYPE_CHANGES,
+                body,
+                tokens.endInclusive(),
+                group.timeout);
+        var unused = calls.call(request, (reply, shard) -> {
+                    answered(group, ranges, reply);
+                    return true;
+                })
+                .exceptionally(failure -> {
+                    failed(group, ranges, failure);
+                    return false;
+                });
+    }
+
+    private void answered(Group group, List<WatchedRange> ranges, Reply reply) throws InvalidProtocolBufferException {
+        long now = calls.nanos();
+        if (ranges.size() == 1 && WatchedRange.isGone(reply)) {
+            ranges.get(0).lost(reply.getRevision());
+            return;
+        }
+        Replies.succeed(reply);
+        if (group.step != Step.POLL) {
+            ranges.forEach(range -> range.prepared(group.step, reply.getRevision(), now));
+            return;
+        }
+        ChangesResult page = ChangesResult.parseFrom(reply.getBody());
+        Map<WatchedRange, List<Change>> matches = new HashMap<>();
+        if (page.getChangesCount() > 0) {
+            KeyFilterIndex<WatchedRange> index = new KeyFilterIndex<>();
+            ranges.forEach(range -> index.add(range.filter(), range));
+            for (Change change : page.getChangesList()) {
+                index.matching(change.getEntry().getKey())
+                        .forEach(range -> matches.computeIfAbsent(range, first -> new ArrayList<>())
+                                .add(change));
+            }
+        }
+        ranges.forEach(range ->
+                range.polled(matches.getOrDefault(range, List.of()), reply.getRevision(), page.getMore(), now));
+    }
+
+    private void failed(Group group, List<WatchedRange> ranges, Throwable failure) {
+        if (WatchedRange.isCurable(failure)) {
+            // One pause for all, so that they stay together.
+            var unused = calls.pause(RETRY_MILLIS)
+                    .whenComplete((over, closed) ->
+                            ranges.forEach(range -> range.failed(group.step, closed == null ? failure : closed)));
+        } else if (ranges.size() == 1 || Calls.codeOf(failure) == ErrorCode.TOO_MANY_WATCHES) {
+            ranges.forEach(range -> range.failed(group.step, failure));
+        } else {
+            // The refusal may concern only some of them, such as a missing right or lost history. Bisection finds
+            // those.
+            send(group, ranges.subList(0, ranges.size() / 2));
+            send(group, ranges.subList(ranges.size() / 2, ranges.size()));
+        }
+    }
+}

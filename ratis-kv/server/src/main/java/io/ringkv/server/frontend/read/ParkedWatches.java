@@ -1,0 +1,63 @@
+package io.ringkv.server.frontend.read;
+
+import com.google.protobuf.ByteString;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.KeyFilter;
+import io.ringkv.common.wire.KeyFilterIndex;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+
+/** The watch requests that wait at one replica, indexed by their keys and prefixes. Not thread-safe. */
+final class ParkedWatches {
+    /** Bounds the heap for the watches of a server. A key or prefix weighs 1. */
+    private static final int SERVER_WEIGHT_MAX = 500_000;
+
+    private static final int REQUEST_WEIGHT = 4;
+
+    private final AtomicInteger serverWeight;
+    private final Map<ReadRequest, List<KeyFilter>> reads = new LinkedHashMap<>();
+    private final KeyFilterIndex<ReadRequest> index = new KeyFilterIndex<>();
+
+    ParkedWatches(AtomicInteger serverWeight) {
+        this.serverWeight = serverWeight;
+    }
+
+    boolean isEmpty() {
+        return reads.isEmpty();
+    }
+
+    /** Returns false if there are too many. */
+    boolean add(ReadRequest read, List<KeyFilter> filters) {
+        if (reads.size() >= Limits.MAX_WATCHES || serverWeight.get() >= SERVER_WEIGHT_MAX) {
+            return false;
+        }
+        serverWeight.addAndGet(REQUEST_WEIGHT + filters.size());
+        reads.put(read, filters);
+        filters.forEach(filter -> index.add(filter, read));
+        return true;
+    }
+
+    /** Takes out the watches of a key, which have no change up to the revision {@code checked}. */
+    void takeMatching(ByteString key, long checked, List<ReadRequest> taken) {
+        take(index.matching(key), checked, taken);
+    }
+
+    void takeIf(Predicate<ReadRequest> condition, long checked, List<ReadRequest> taken) {
+        take(reads.keySet().stream().filter(condition).toList(), checked, taken);
+    }
+
+    private void take(List<ReadRequest> chosen, long checked, List<ReadRequest> taken) {
+        for (ReadRequest read : chosen) {
+            List<KeyFilter> filters = reads.remove(read);
+            if (filters != null) {
+                filters.forEach(filter -> index.remove(filter, read));
+                serverWeight.addAndGet(-REQUEST_WEIGHT - filters.size());
+                read.watchedRevision = Math.max(read.watchedRevision, checked);
+                taken.add(read);
+            }
+        }
+    }
+}
