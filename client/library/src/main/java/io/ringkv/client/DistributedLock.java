@@ -1,5 +1,7 @@
 package io.ringkv.client;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
@@ -46,11 +48,23 @@ public final class DistributedLock implements AutoCloseable {
     /** Releases the lock and revokes its lease. Fails with LOCK_LOST if it was no longer held; its successor is not affected. */
     public CompletableFuture<Void> release() {
         lease.stopRenewing();
-        CompletableFuture<Void> deleted = guarded(transaction -> transaction.delete(token.lock()));
+        // A guard costs the server a lookup of the lease, so it is used only if the key has changed since its creation.
+        CompletableFuture<Void> deleted = Calls.done(client)
+                .thenCompose(open -> open.compareAndDelete(
+                        token.lock(), Expectation.revision(token.value()), WriteOptions.defaults()))
+                .thenCompose(unchanged -> unchanged.applied()
+                        ? CompletableFuture.<Void>completedFuture(null)
+                        : guarded(transaction -> transaction.delete(token.lock())));
         return deleted.handle((result, failure) -> lease)
                 .thenCompose(Lease::revoke)
-                .exceptionally(expiresAnyway -> false)
-                .thenCompose(revoked -> deleted);
+                .exceptionally(expiresAnyway -> true)
+                .thenCompose(wasAlive -> deleted.thenRun(() -> {
+                    if (!wasAlive) {
+                        throw new RingKvException(
+                                ErrorCode.LOCK_LOST,
+                                "The lease of the lock " + token.lock() + " had ended before its release");
+                    }
+                }));
     }
 
     /** Releases the lock, and waits for that unless called on an event loop. If it fails, the lock expires. */

@@ -173,7 +173,7 @@ final class AccessMatrixIT {
             WRITER batch: del\tapp/k
             WRITER txn: del\tapp/k
             WRITER lock: app/lock --ttl 1h -- true
-            READER elect: app/taken v --max-wait 0
+            WRITER elect: app/taken v --max-wait 0
             READER watch: app/k --from-revision 999999
             READER history: app/k
             READER ttl: app/k
