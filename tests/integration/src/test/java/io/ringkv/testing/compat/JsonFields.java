@@ -96,6 +96,38 @@ final class JsonFields {
             lab list
             lab sabotages
             lab check DIR/history.edn
+            cluster set history always --keep 1h
+            txn put_x_1 incr_y_2
+            txn cas_x_2_--expect_7
+            put x 2 --ttl 1h
+            ttl x
+            del x
+            history x
+            count
+            lease grant 1h
+            lease list
+            lease renew LEASE
+            lease revoke LEASE
+            role add shop
+            role grant shop read order/
+            user add ada --no-password
+            user grant ada shop
+            user token ada web
+            user list
+            role list
+            auth status
+            user revoke ada shop
+            user delete ada
+            role delete shop
+            backup create DIR/backup
+            backup verify DIR/backup
+            cluster upgrade
+            cluster set split-size 512MiB
+            cluster set auto-split off
+            wait --for balanced --timeout 3m
+            replicas y
+            handoff
+            shard split 1 --wait --timeout 2m
             """;
 
     private static final String HISTORY = """
@@ -154,6 +186,8 @@ final class JsonFields {
         return Stream.of((command.contains(" -o ") ? command : command + " -o json").split(" "))
                 .map(word -> switch (word) {
                     case "MANAGER" -> cluster.manager("m1").self().clientAddress();
+                    case "LEASE" ->
+                        cluster.client().leases().list().join().get(0).id().toString();
                     case "EPOCH" ->
                         Long.toString(cluster.client().blocking().status().getRingEpoch());
                     default -> word.replace('_', ' ').replace("DIR", directory.toString());
@@ -161,7 +195,7 @@ final class JsonFields {
                 .toArray(String[]::new);
     }
 
-    private static void addFields(String path, String json, Set<String> lines) throws IOException {
+    static void addFields(String path, String json, Set<String> lines) throws IOException {
         try (JsonParser parser = new JsonFactory().createParser(json)) {
             while (parser.nextToken() != null) {
                 addValue(path + " $", parser, lines);

@@ -19,14 +19,26 @@ final class Recorder {
         Path path = Path.of(args[2]);
         try (RingKvClient client = RingKvClient.connect(ClientOptions.of(args[1]))) {
             switch (args[0]) {
-                case "write" ->
+                case "write" -> {
                     Files.write(
                             path,
                             StoredData.write(client, args[3]),
                             StandardOpenOption.CREATE,
                             StandardOpenOption.APPEND);
+                    Level2Data.write(client, args[3]);
+                }
+                case "kill" ->
+                    Level2Data.killDuringTransactions(
+                            client.blocking(),
+                            Files.readAllLines(path).stream()
+                                    .map(pid -> ProcessHandle.of(Long.parseLong(pid))
+                                            .orElseThrow())
+                                    .toList());
                 case "purge" -> StoredData.writeUntilLogsArePurged(client, path);
-                case "describe" -> Files.write(path, StoredData.describe(client));
+                case "describe" -> {
+                    Files.write(Path.of(path + "-state.txt"), StoredData.describe(client));
+                    Files.write(Path.of(path + "-level-2.txt"), Level2Data.describe(client));
+                }
                 default -> throw new IllegalArgumentException("unknown step: " + args[0]);
             }
         }
@@ -37,6 +49,10 @@ final class Recorder {
         Files.write(out.resolve("commands.txt"), Interfaces.commands());
         Files.write(out.resolve("cluster-script.txt"), Interfaces.clusterScript(clusterScript));
         Files.write(out.resolve("codes.txt"), Interfaces.codes());
+        try (GatewayInterfaces gateway = new GatewayInterfaces()) {
+            Files.write(out.resolve("gateway.txt"), gateway.protocols());
+            Files.write(out.resolve("metrics.txt"), gateway.metrics());
+        }
         for (ApiJar api : ApiJar.values()) {
             ApiJar.write(api.classes(), out.resolve(api.fileName()));
         }

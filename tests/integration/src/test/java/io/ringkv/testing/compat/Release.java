@@ -1,10 +1,12 @@
 package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -19,6 +21,13 @@ record Release(Path directory) {
 
     /** For {@code @MethodSource}. */
     static final String ALL = "io.ringkv.testing.compat.Release#all";
+
+    /** For {@code @MethodSource}: the releases with gateways, metrics and backups. */
+    static final String AFTER_FIRST = "io.ringkv.testing.compat.Release#afterFirst";
+
+    static List<Release> afterFirst() throws IOException {
+        return all().stream().filter(release -> !release.equals(first())).toList();
+    }
 
     static List<Release> all() throws IOException {
         return in("compat");
@@ -46,7 +55,15 @@ record Release(Path directory) {
         return lines;
     }
 
-    /** Unpacks the data directories of a set, {@code stopped} or {@code killed}. */
+    /** The highest feature level of the release, which its stored data has. */
+    int level() throws IOException {
+        try (FileSystem zip = FileSystems.newFileSystem(directory.resolve("killed.zip"))) {
+            return Integer.parseInt(
+                    Files.readString(zip.getPath("s2/identity")).replaceFirst("(?s).*format: (\\d+).*", "$1"));
+        }
+    }
+
+    /** Unpacks a data set: {@code stopped}, {@code killed} or {@code backup}. */
     void unzip(String set, Path target, boolean withStores) throws IOException {
         try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(directory.resolve(set + ".zip")))) {
             for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
@@ -67,9 +84,9 @@ record Release(Path directory) {
         return new Release(SourceTree.path("tests/integration/src/test/resources/compat/5765dad"));
     }
 
-    /** Builds it from the repository's history, unless {@code -Dringkv.release} names a distribution. */
+    /** Builds it from the repository's history, unless {@code -Dringkv.release.COMMIT} names a distribution. */
     Path distribution(Path root) throws IOException, InterruptedException {
-        String given = System.getProperty("ringkv.release");
+        String given = System.getProperty("ringkv.release." + this);
         if (given != null) {
             return Path.of(given);
         }
@@ -81,7 +98,7 @@ record Release(Path directory) {
                 .redirectError(err.toFile())
                 .start();
         int exitCode = build.waitFor();
-        assumeFalse(exitCode == COMMIT_MISSING, () -> Commands.read(err));
+        Prerequisites.require(exitCode != COMMIT_MISSING, Commands.read(err));
         assertThat(exitCode).as(Commands.read(err)).isZero();
         return Path.of(Commands.read(out).strip());
     }

@@ -22,10 +22,11 @@ import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.lab.check.Verdict;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -33,23 +34,27 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Upgrades a cluster of the first release, one process at a time, while the lab checks a mixed workload. No call may
- * fail. The release is built from the repository's history; {@code -Dringkv.release=DIRECTORY} names a distribution to
+ * Upgrades a cluster of each release, one process at a time, while the lab checks a mixed workload, in which no call
+ * may fail, and transactions if the release has them.
+ *
+ * <p>The release is built from the repository's history; {@code -Dringkv.release.COMMIT=DIRECTORY} names a distribution to
  * use instead.
  */
 @Tag("system")
+@Tag("exclusive")
 final class RollingUpgradeIT {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Path NEW = Path.of(Objects.requireNonNull(System.getenv("RINGKV_HOME"), "RINGKV_HOME"));
 
     private final long startedNanos = System.nanoTime();
-    private final CompletableFuture<Runnable> endOfLoad = new CompletableFuture<>();
+    private final Map<WorkloadKind, Runnable> endsOfLoads = new ConcurrentHashMap<>();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path root;
@@ -66,24 +71,33 @@ final class RollingUpgradeIT {
 
     @AfterEach
     void close() {
-        endOfLoad.getNow(() -> {}).run();
+        endsOfLoads.values().forEach(Runnable::run);
         client.close();
         cluster.close();
     }
 
-    @Test
+    @ParameterizedTest
+    @MethodSource(Release.ALL)
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void upgradesTheFirstReleaseUnderLoadWithoutAFailedCall() throws Exception {
-        Path old = Release.first().distribution(root);
+    void upgradesUnderLoadWithoutAFailedCall(Release release) throws Exception {
+        Path old = release.distribution(root);
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
             cluster.start(name, old);
         }
         Commands.awaitOutput(
-                "cluster bootstrap --servers 3 --shards 3 --timeout 1m -o json --managers "
+                "cluster bootstrap --servers 3 --shards 3 --auto-split off --timeout 1m -o json --managers "
                         + cluster.addresses(MixedCluster.MANAGERS),
                 "expectedServers");
         awaitReady();
-        FutureTask<RunResult> load = startLoad();
+        if (FeatureLevel.fromField(view.status().getLevel()) < release.level()) {
+            // The leader does not wait long for a manager that starts slowly.
+            Commands.upgrade(cluster.endpoints());
+        }
+        FutureTask<RunResult> load =
+                startLoad(WorkloadKind.MIXED, new LoadOptions(8, 2, 100, Duration.ofMinutes(1), 1));
+        FutureTask<RunResult> transactions = release.level() < FeatureLevel.TRANSACTIONS
+                ? null
+                : startLoad(WorkloadKind.BANK, new LoadOptions(2, 1, 10, Duration.ofMinutes(1), 1));
 
         upgradeServersAndGoBack(old);
         String oldManager = upgradeManagersAndGoBack(old);
@@ -92,31 +106,36 @@ final class RollingUpgradeIT {
         awaitUpgrade("servers that last ran an older release: s2 ");
         restart("s2", NEW);
         for (String name : List.of("m1", "m2", "m3", "s1", "s2", "s3")) {
-            assertThat(cluster.data(name).resolve("identity")).content().contains("format: 1\n");
+            assertThat(cluster.data(name).resolve("identity")).content().contains("format: " + release.level() + "\n");
         }
-        String killedManager = raiseTheLevelWhileLeadersAreKilled();
+        String killedManager = raiseTheLevelWhileLeadersAreKilled(release.level());
 
-        endOfLoad.get().run();
-        RunResult result = load.get();
+        endsOfLoads.values().forEach(Runnable::run);
+        assertCorrect(load.get());
+        assertThat(load.get().figures().errors()).isEmpty();
+        if (transactions != null) {
+            // This workload abandons some commits on purpose.
+            assertCorrect(transactions.get());
+        }
+        theOldReleaseIsOnlyAClientNow(old, release.level(), killedManager);
+    }
+
+    private void assertCorrect(RunResult result) {
         say("verdict " + result.verdict() + ": " + result.figures().operations() + " operations, errors "
                 + result.figures().errors());
         assertThat(result.verdict())
                 .as("%s %s %s", result.checks(), result.replicas(), result.doubts())
                 .isEqualTo(Verdict.OK);
         assertThat(result.note()).as("the load ran until the end").contains("told to stop");
-        assertThat(result.figures().errors()).isEmpty();
         assertThat(result.figures().succeeded()).isPositive();
-
-        theFirstReleaseIsOnlyAClientNow(old, killedManager);
     }
 
-    private FutureTask<RunResult> startLoad() throws Exception {
-        LoadOptions options = new LoadOptions(8, 2, 100, Duration.ofMinutes(1), 1);
-        RunPlan plan = new RunPlan(WorkloadKind.MIXED, options, Duration.ofMinutes(20), 20, "upgrade", 1_000_000);
+    private FutureTask<RunResult> startLoad(WorkloadKind kind, LoadOptions options) {
+        RunPlan plan = new RunPlan(kind, options, Duration.ofMinutes(20), 20, "upgrade" + kind, 1_000_000);
         RunListener listener = new RunListener() {
             @Override
             public void begins(Runnable end) {
-                endOfLoad.complete(end);
+                endsOfLoads.put(kind, end);
             }
 
             @Override
@@ -128,7 +147,7 @@ final class RollingUpgradeIT {
         FutureTask<RunResult> load =
                 new FutureTask<>(new LabRun(cluster.endpoints(), plan, FaultInjector.none(), listener)::run);
         new Thread(load, "upgrade-load").start();
-        EmbeddedCluster.await(PATIENCE, endOfLoad::isDone, () -> "the load to begin");
+        EmbeddedCluster.await(PATIENCE, () -> endsOfLoads.containsKey(kind), () -> "the load to begin");
         return load;
     }
 
@@ -162,8 +181,8 @@ final class RollingUpgradeIT {
     }
 
     /** Returns the manager that was killed, and stays down. */
-    private String raiseTheLevelWhileLeadersAreKilled() throws Exception {
-        Commands.awaitOutput("cluster upgrade --plan --endpoints " + cluster.endpoints(), "will rise from 1");
+    private String raiseTheLevelWhileLeadersAreKilled(int from) throws Exception {
+        Commands.awaitOutput("cluster upgrade --plan --endpoints " + cluster.endpoints(), "will rise from " + from);
         await(
                 "all managers agree",
                 seen -> seen.members().stream()
@@ -174,19 +193,24 @@ final class RollingUpgradeIT {
         // The server is killed first, so that its shard certainly needs a new leader to reach the level.
         cluster.kill(server);
         awaitUpgrade("feature level was raised|already at the highest");
-        awaitFormat2(manager);
+        awaitNewestFormat(manager);
         cluster.kill(manager);
         await("the level is active", seen -> seen.status().getActiveLevel() == FeatureLevel.HIGHEST);
         cluster.start(server, NEW);
-        awaitFormat2(server);
+        awaitNewestFormat(server);
         say("raised the level while " + server + " and " + manager + " were killed\n"
                 + ringkv("status").output());
         return manager;
     }
 
-    private void theFirstReleaseIsOnlyAClientNow(Path old, String manager) throws Exception {
-        cluster.launch("client", old, List.of("incr", "old", "--timeout", "1m", "--endpoints", cluster.endpoints()));
-        awaitFormat2("s1");
+    private void theOldReleaseIsOnlyAClientNow(Path old, int level, String manager) throws Exception {
+        List<String> command = new ArrayList<>(
+                level < FeatureLevel.TRANSACTIONS
+                        ? List.of("incr", "old")
+                        : List.of("txn", "incr a 1", "incr b 1", "incr c 1", "incr d 1"));
+        command.addAll(List.of("--timeout", "1m", "--endpoints", cluster.endpoints()));
+        cluster.launch("client", old, command);
+        awaitNewestFormat("s1");
         cluster.kill("s1");
         for (String name : List.of("s1", manager)) {
             Map<Path, String> before =
@@ -199,7 +223,7 @@ final class RollingUpgradeIT {
                     .isEqualTo(before);
         }
         assertThat(cluster.exitCode("client")).as(cluster.log("client")).isZero();
-        say("the first release refuses to start: " + cluster.log("s1"));
+        say("the old release refuses to start: " + cluster.log("s1"));
     }
 
     /** Repeats {@code cluster upgrade}, which fails in other ways while the managers elect a leader. */
@@ -225,7 +249,7 @@ final class RollingUpgradeIT {
         if (MixedCluster.SERVERS.contains(name)) {
             awaitReplication();
         }
-        say(name + " runs the " + (distribution.equals(NEW) ? "new" : "first") + " release");
+        say(name + " runs the " + (distribution.equals(NEW) ? "new" : "old") + " release");
     }
 
     /** Takes a replica from every server and gives it back, which copies a snapshot from the shard's leader. */
@@ -287,7 +311,7 @@ final class RollingUpgradeIT {
         return shard.getReplicasList().stream().allMatch(replica -> replica.getAppliedIndex() > index);
     }
 
-    private void awaitFormat2(String name) {
+    private void awaitNewestFormat(String name) {
         Path identity = cluster.data(name).resolve("identity");
         EmbeddedCluster.await(
                 PATIENCE,

@@ -135,12 +135,13 @@ final class StoredData {
     static Reply execute(BlockingRingKvClient client, Request request) {
         ShardMap map = client.shardMap();
         ShardRecord shard = Objects.requireNonNull(map.shard(new ShardId(request.getShard())));
+        int first = shard.leaderHint() == null ? 0 : Math.max(0, shard.voters().indexOf(shard.leaderHint()));
         List<Reply> replies = new ArrayList<>();
         EmbeddedCluster.await(
                 TIMEOUT,
                 () -> {
-                    var replica =
-                            shard.voters().get(replies.size() % shard.voters().size());
+                    var replica = shard.voters()
+                            .get((first + replies.size()) % shard.voters().size());
                     Reply reply =
                             send(Objects.requireNonNull(map.server(replica)).clientAddress(), request);
                     replies.add(0, reply);
@@ -257,7 +258,10 @@ final class StoredData {
                             each.modRevision(),
                             each.version())));
         }
-        return lines.stream().sorted().toList();
+        return lines.stream()
+                .filter(line -> !line.startsWith("key " + Level2Data.INTERRUPTED))
+                .sorted()
+                .toList();
     }
 
     private static String text(Bytes bytes) {

@@ -1,16 +1,24 @@
 package io.ringkv.testing.compat;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
 import com.google.protobuf.TextFormat;
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.client.Credentials;
+import io.ringkv.client.KeyExpiry;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
+import io.ringkv.testing.cluster.LongTimeouts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -71,7 +79,17 @@ final class StoredDataIT {
                     .as("after the retries")
                     .containsExactlyElementsOf(state);
 
-            upgrade(cluster, directory, state, set.equals("killed") && release.equals(Release.first()));
+            boolean hasLevel2Data = Files.exists(release.directory().resolve(set + "-level-2.txt"));
+            if (hasLevel2Data) {
+                assertThat(Level2Data.describe(cluster.client())).isEqualTo(release.lines(set + "-level-2.txt"));
+                assertInterruptedTransactionsHaveEnded(client);
+            }
+
+            upgrade(
+                    cluster,
+                    directory,
+                    state,
+                    set.equals("killed") && Release.all().contains(release));
 
             for (String key : StoredData.keyOnEachShard(client, "filler")) {
                 long revision =
@@ -80,6 +98,12 @@ final class StoredDataIT {
                         .isGreaterThan(revision);
             }
             StoredData.setPaused(cluster.client(), false);
+            if (hasLevel2Data) {
+                assertThat(Level2Data.describe(cluster.client()))
+                        .as("after the upgrade")
+                        .isEqualTo(release.lines(set + "-level-2.txt"));
+                assertUserHasPasswordAndRights(cluster);
+            }
         } finally {
             // A replica that was rebuilt from its peers would hide an unreadable file. If the cluster did not start,
             // this names the cause.
@@ -89,6 +113,53 @@ final class StoredDataIT {
                         .as("files of release %s that this build quarantined", release)
                         .isEmpty();
             }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource(Release.AFTER_FIRST)
+    void restoresTheBackup(Release release, @TempDir Path backup) throws IOException {
+        release.unzip("backup", backup, true);
+        Manifest manifest = Backup.check(backup, Progress.NONE).manifest();
+        try (EmbeddedCluster cluster = EmbeddedCluster.startForRestore(
+                EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(2),
+                manifest.id(),
+                manifest.restoreRevision())) {
+            Commands.Result result = Commands.run("cluster bootstrap --servers 1 --restore " + backup + " --managers "
+                    + cluster.manager("m1").self().clientAddress());
+
+            assertThat(result.exitCode()).as(result.output()).isZero();
+            BlockingRingKvClient client = cluster.client().blocking();
+            assertThat(client.shardMap().activeLevel()).isEqualTo(FeatureLevel.HIGHEST);
+            // A backup leaves out the keys of leases.
+            assertThat(StoredData.describe(cluster.client()))
+                    .filteredOn(line -> line.startsWith("key "))
+                    .isEqualTo(release.lines("stopped-state.txt").stream()
+                            .filter(line -> line.startsWith("key ") && !line.contains("/leased="))
+                            .toList());
+            assertThat(client.expiry(Bytes.utf8("early/ttl")).flatMap(KeyExpiry::remaining))
+                    .isPresent();
+            assertUserHasPasswordAndRights(cluster);
+        }
+    }
+
+    /** The keys are unlocked, and only the committed transaction has set its two keys to 1. */
+    private static void assertInterruptedTransactionsHaveEnded(BlockingRingKvClient client) {
+        assertThat(StoredData.keyOnEachShard(client, Level2Data.COMMITTED))
+                .map(key -> client.increment(key, 10, LongTimeouts.WRITE).value())
+                .containsExactly(11L, 11L, 10L);
+        assertThat(StoredData.keyOnEachShard(client, Level2Data.UNDECIDED))
+                .map(key -> client.increment(key, 10, LongTimeouts.WRITE).value())
+                .containsOnly(10L);
+    }
+
+    private static void assertUserHasPasswordAndRights(EmbeddedCluster cluster) {
+        cluster.enableAuthentication();
+        try (RingKvClient user = cluster.newClient(Credentials.password("ada", "fixture-password"))) {
+            assertThat(user.blocking().get("early/0", LongTimeouts.READ).entry())
+                    .isPresent();
+            assertThatThrownBy(() -> user.blocking().put("early/0", "x", LongTimeouts.WRITE))
+                    .hasMessageContaining("PERMISSION_DENIED");
         }
     }
 
