@@ -41,6 +41,8 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
 
     <distribution.name>ringkv-${project.version}</distribution.name>
+    <distribution.archive.skip>false</distribution.archive.skip>
+    <shaded.phase>package</shaded.phase>
     <!-- The root of the source tree; tests get it as a system property. -->
     <ringkv.root>${maven.multiModuleProjectDirectory}</ringkv.root>
 
@@ -49,6 +51,8 @@
     <!-- Which tags run; the profiles "system" and "soak" change this. -->
     <test.excludedTags>soak,system</test.excludedTags>
     <test.includedTags />
+    <!-- Only the modules whose unit tests compute for long gain from the C2 JIT compiler, which is level 4. -->
+    <test.unit.jitLevel>1</test.unit.jitLevel>
     <test.unit.heap>2g</test.unit.heap>
     <test.integration.heap>3g</test.integration.heap>
     <!-- JVMs that run a module's integration tests in parallel (at most 9); the tests mostly wait for elections. -->
@@ -632,7 +636,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>@{argLine} -XX:+UseParallelGC -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
+            <argLine>@{argLine} -XX:+UseParallelGC -XX:TieredStopAtLevel=${test.unit.jitLevel} -Xmx${test.unit.heap} -Djava.io.tmpdir="${project.build.directory}/tmp" -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath="${project.build.directory}"</argLine>
             <excludedGroups>${test.excludedTags}</excludedGroups>
             <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
@@ -811,6 +815,39 @@
             </executions>
           </plugin>
         </plugins>
+      </build>
+    </profile>
+    <!-- mvn verify -Dbuilt: tests the result of an earlier "mvn package", and compiles, shades and assembles nothing. -->
+    <profile>
+      <id>built</id>
+      <activation>
+        <property>
+          <name>built</name>
+        </property>
+      </activation>
+      <properties>
+        <assembly.skipAssembly>true</assembly.skipAssembly>
+        <distribution.archive.skip>true</distribution.archive.skip>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.antrun.skip>true</maven.antrun.skip>
+        <maven.clean.skip>true</maven.clean.skip>
+        <maven.main.skip>true</maven.main.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <protobuf.skip>true</protobuf.skip>
+        <shaded.phase>none</shaded.phase>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <skip>true</skip>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
     <!-- mvn verify -Dsystem: of the integration tests, only the system tests. -->

@@ -15,6 +15,10 @@
   <name>RingKV shard manager</name>
   <description>The shard manager: ring, placement, liveness and operations, replicated by Raft.</description>
 
+  <properties>
+    <test.unit.jitLevel>4</test.unit.jitLevel>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

@@ -46,6 +46,12 @@
           <!-- The shaded jar of an earlier build would otherwise be shaded again, and its classes would win. -->
           <forceCreation>true</forceCreation>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-jar</id>
+            <phase>${shaded.phase}</phase>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -55,6 +61,7 @@
             <goals>
               <goal>shade</goal>
             </goals>
+            <phase>${shaded.phase}</phase>
             <configuration>
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <artifactSet>

@@ -16,10 +16,6 @@
   <name>RingKV application</name>
   <description>The commands that start a process, and the assembly of the distribution.</description>
 
-  <properties>
-    <distribution.archive.skip>false</distribution.archive.skip>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

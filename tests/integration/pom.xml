@@ -76,7 +76,7 @@
   </build>
 
   <profiles>
-    <!-- System tests and long tests start clusters of processes, which need the machine to themselves. -->
+    <!-- Two JVMs run the system tests. Those tagged "exclusive", like the long tests, have the machine to themselves. -->
     <profile>
       <id>system</id>
       <activation>
@@ -85,8 +85,30 @@
         </property>
       </activation>
       <properties>
-        <test.integration.processes>1</test.integration.processes>
+        <test.excludedTags>soak,exclusive</test.excludedTags>
+        <test.integration.processes>2</test.integration.processes>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>exclusive</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <excludedGroups>soak</excludedGroups>
+                  <forkCount>1</forkCount>
+                  <groups>exclusive</groups>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>soak</id>

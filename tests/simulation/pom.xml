@@ -19,6 +19,7 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <maven.install.skip>true</maven.install.skip>
+    <test.unit.jitLevel>4</test.unit.jitLevel>
   </properties>
 
   <dependencies>

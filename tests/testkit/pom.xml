@@ -16,6 +16,10 @@
   <name>RingKV test kit</name>
   <description>An embedded cluster, a JUnit extension and history checkers for users' tests.</description>
 
+  <properties>
+    <test.unit.jitLevel>4</test.unit.jitLevel>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>

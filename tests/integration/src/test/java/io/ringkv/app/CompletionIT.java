@@ -1,8 +1,8 @@
 package io.ringkv.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ringkv.common.Prerequisites;
 import java.io.ByteArrayOutputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -54,9 +54,7 @@ final class CompletionIT {
     @ParameterizedTest
     @ValueSource(strings = {"bash", "zsh", "fish"})
     void completesCommandsOptionsAndValues(String shell) throws Exception {
-        assumeThat(System.getenv("PATH").split(":", -1))
-                .as("%s is installed", shell)
-                .anyMatch(place -> Files.isExecutable(Path.of(place, shell)));
+        Prerequisites.program(shell);
         ByteArrayOutputStream script = new ByteArrayOutputStream();
         assertThat(CommandCall.run(script, OutputStream.nullOutputStream(), Map.of(), "completion", shell))
                 .isZero();

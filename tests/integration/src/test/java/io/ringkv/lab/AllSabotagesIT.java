@@ -19,7 +19,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each sabotage, as a user would try it. Prints what the lab said, and after how long. */
 @Tag("soak")
@@ -27,8 +27,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class AllSabotagesIT {
     private static final PrintStream OUT = new PrintStream(new FileOutputStream(FileDescriptor.out), true);
 
+    /** All, or the one that {@code -Dringkv.sabotage} names. */
+    static List<Sabotage> sabotages() {
+        String name = System.getProperty("ringkv.sabotage");
+        return name == null ? List.of(Sabotage.values()) : List.of(Sabotage.valueOf(name));
+    }
+
     @ParameterizedTest
-    @EnumSource(Sabotage.class)
+    @MethodSource("sabotages")
     void isSeen(Sabotage sabotage, @TempDir Path directory) {
         long begin = System.nanoTime();
         ByteArrayOutputStream out = new ByteArrayOutputStream();

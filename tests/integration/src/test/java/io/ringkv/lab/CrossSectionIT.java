@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledOnOs(OS.LINUX)
 @Tag("system")
+@Tag("exclusive")
 final class CrossSectionIT {
     private static final String TIME = "90s";
 

@@ -12,6 +12,7 @@ import io.ringkv.client.WriteOptions;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.Rotation;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -146,11 +147,14 @@ final class InterruptedCommitIT {
         aKilledLeaderLeavesTheTransferWhole(last, account, clientGoesOn);
     }
 
-    static Stream<Arguments> allKills() {
-        return Stream.of(Step.values())
-                .flatMap(last -> Stream.of(0, 1)
-                        .flatMap(account ->
-                                Stream.of(Arguments.of(last, account, true), Arguments.of(last, account, false))));
+    static List<Arguments> allKills() {
+        return Rotation.share(
+                Stream.of(Step.values())
+                        .flatMap(last -> Stream.of(0, 1)
+                                .flatMap(account -> Stream.of(
+                                        Arguments.of(last, account, true), Arguments.of(last, account, false))))
+                        .toList(),
+                6);
     }
 
     @Test

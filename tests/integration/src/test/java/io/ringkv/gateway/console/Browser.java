@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.Gson;
 import com.google.gson.JsonElement;
 import com.google.gson.JsonParser;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.process.ClusterPorts;
 import java.io.IOException;
@@ -45,7 +46,8 @@ final class Browser implements AutoCloseable {
             flags.add("--no-sandbox");
         }
         Map<String, Object> capabilities = Map.of(
-                "goog:chromeOptions", Map.of("binary", Program.find("chromium").toString(), "args", flags),
+                "goog:chromeOptions",
+                        Map.of("binary", Prerequisites.program("chromium").toString(), "args", flags),
                 "goog:loggingPrefs", Map.of("browser", "WARNING"));
         int port = ClusterPorts.freeBase("127.0.0.1");
         this.address = "127.0.0.1:" + port;

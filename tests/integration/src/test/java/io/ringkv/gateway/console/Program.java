@@ -1,38 +1,23 @@
 package io.ringkv.gateway.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
-import io.ringkv.common.SourceTree;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.testing.cluster.EmbeddedCluster;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Stream;
 
-/** A running program that {@code scripts/install-test-programs} installs. Without it, the test is skipped. */
+/** A running program that {@code scripts/install-test-programs} installs. */
 final class Program implements AutoCloseable {
     private final Process process;
 
     private Program(Process process) {
         this.process = process;
-    }
-
-    static Path find(String name) {
-        return Stream.concat(
-                        Stream.of(SourceTree.ROOT.resolve("target/programs/usr/bin")),
-                        Arrays.stream(System.getenv("PATH").split(File.pathSeparator, -1))
-                                .map(Path::of))
-                .map(directory -> directory.resolve(name))
-                .filter(Files::isExecutable)
-                .findFirst()
-                .orElseGet(() -> abort(name + " is missing; run scripts/install-test-programs"));
     }
 
     /** Runs a program to its end, which must be a success. */
@@ -68,7 +53,8 @@ final class Program implements AutoCloseable {
     }
 
     private static ProcessBuilder command(String name, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(find(name).toString()));
+        List<String> command =
+                new ArrayList<>(List.of(Prerequisites.program(name).toString()));
         command.addAll(List.of(arguments));
         return new ProcessBuilder(command).redirectErrorStream(true);
     }

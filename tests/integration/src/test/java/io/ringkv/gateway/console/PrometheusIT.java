@@ -7,6 +7,7 @@ import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
@@ -51,7 +52,7 @@ final class PrometheusIT {
     @Test
     @SuppressWarnings("try") // Prometheus is used through its address.
     void everyQueryFindsDataInARunningCluster(@TempDir Path directory) throws IOException {
-        Program.find("prometheus");
+        Prerequisites.program("prometheus");
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                         EmbeddedClusterOptions.ofServers(3).withShards(2));
                 Program prometheus = start(cluster, directory)) {

@@ -2,6 +2,7 @@ package io.ringkv.testing.barrier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Rotation;
 import io.ringkv.server.barrier.BarrierSettings;
 import io.ringkv.testing.ratis.LinkFaults.Fault;
 import io.ringkv.testing.ratis.LinkFaults.Traffic;
@@ -53,8 +54,8 @@ class RandomAttacksIT {
     @Tag("soak")
     @Timeout(900)
     void noReadOfManyBehindTheBarrierIsStale() throws Exception {
-        play(12, 3, 40);
-        play(13, 5, 30);
+        play(12, 3, Rotation.rounds(40, 10));
+        play(13, 5, Rotation.rounds(30, 10));
     }
 
     private void play(long seed, int count, int attacks) throws Exception {

@@ -2,6 +2,7 @@ package io.ringkv.testing.barrier;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Rotation;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
@@ -161,7 +162,7 @@ class SessionReadsIT {
     @Tag("soak")
     @Timeout(900)
     void aSessionGoesOnThroughManyRestartsCutsAndHandOvers() throws Exception {
-        play(22, 90);
+        play(22, Rotation.rounds(90, 25));
     }
 
     private void play(long seed, int faults) throws Exception {

@@ -1,10 +1,10 @@
 package io.ringkv.testing.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ringkv.client.BlockingRingKvClient;
 import io.ringkv.client.Bytes;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
 import io.ringkv.common.error.RingKvException;
@@ -45,9 +45,9 @@ final class FailedDiskIT {
     @Tag("soak")
     void aServerWhoseDiskFailsEndsAndComesBackWhenItWorks() throws Exception {
         Files.createDirectory(directory.resolve("s1"));
-        assumeThat(run("truncate -s 512M image && mkfs.ext4 -q -F -m 0 image && " + MOUNT + " && rmdir s1/lost+found"))
-                .as("this machine permits a disk of its own")
-                .isTrue();
+        Prerequisites.require(
+                run("truncate -s 512M image && mkfs.ext4 -q -F -m 0 image && " + MOUNT + " && rmdir s1/lost+found"),
+                "this machine cannot mount a loop device; run scripts/faults/install as root");
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                 EmbeddedClusterOptions.ofServers(3).withManagers(1).withDirectory(directory))) {
             BlockingRingKvClient client = cluster.client().blocking();

@@ -7,6 +7,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.TransactionResult;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.support.HostPort;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -24,7 +25,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -331,8 +331,7 @@ final class RedisIT {
     @Test
     void redisToolsWork() throws Exception {
         String port = Integer.toString(port("s3"));
-        Assumptions.assumeTrue(
-                run("command -v redis-cli || true").contains("redis-cli"), "needs the package redis-tools");
+        Prerequisites.program("redis-cli");
 
         assertThat(run("printf 'SET tool1 a\\r\\nSET tool2 b\\r\\n' | redis-cli --pipe -p " + port))
                 .contains("errors: 0, replies: 2");

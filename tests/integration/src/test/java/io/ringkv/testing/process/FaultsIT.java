@@ -1,7 +1,6 @@
 package io.ringkv.testing.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DeleteResult;
@@ -9,6 +8,7 @@ import io.ringkv.client.KeyValue;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.id.ShardId;
@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * twice; a read that misses what was acknowledged before it began.
  */
 @Tag("system")
+@Tag("exclusive")
 final class FaultsIT {
     private static final ShardId SHARD = new ShardId(1);
     private static final int ROUNDS = 100;
@@ -162,10 +163,11 @@ final class FaultsIT {
     @Test
     @Tag("soak")
     void realDataSurvivesTheKillOfEveryProcess() throws Exception {
+        Prerequisites.program("apt-cache");
         Path input = root.resolve("packages.jsonl");
         try (CommandRun run = CommandRun.start(
                 root, Map.of(), List.of(SourceTree.path("scripts/sample-data").toString()))) {
-            assumeThat(run.exitCode()).as(run.err()).isZero();
+            assertThat(run.exitCode()).as(run.err()).isZero();
             Files.writeString(input, run.out());
         }
         killDuringImport(input);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Signals to real {@code ringkv lock} processes. */
 @Tag("system")
+@Tag("exclusive")
 final class PausedLockHolderIT {
     private static final String GUARDED_PUT =
             "\"$0\" txn --timeout 1m --lock \"$RINGKV_LOCK_NAME\" --token \"$RINGKV_LOCK_TOKEN\" \"put owner $1\"";

@@ -1,11 +1,11 @@
 package io.ringkv.testing.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.process.tls.CertificateAuthority;
 import io.ringkv.testing.cluster.EmbeddedCluster;
@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scripts/cluster up --secure}, as openssl, curl, redis-cli and the command line see it. */
 @Tag("system")
+@Tag("exclusive")
 final class SecureClusterIT {
     private static final String SCRIPT =
             SourceTree.path("scripts/cluster").toAbsolutePath().toString();
@@ -55,9 +56,7 @@ final class SecureClusterIT {
 
     @BeforeAll
     static void start() {
-        assumeTrue(
-                shell("command -v openssl && command -v curl && command -v redis-cli").exitCode == 0,
-                "a program is missing; run scripts/install-test-programs");
+        List.of("openssl", "curl", "redis-cli").forEach(Prerequisites::program);
         Result up = shell("RINGKV_HEAP=192m RINGKV_JAVA_OPTS=-XX:TieredStopAtLevel=1 RINGKV_RESP_PORT=+4"
                 + " RINGKV_JSON_PORT=+5 RINGKV_TLS_CLIENT_CERT=required '" + SCRIPT
                 + "' up --secure --servers 1 --managers 1 --dir cluster --base-port " + BASE);

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One server process with 192 MiB of heap and 48 replicas, whose open log segments alone would fill that heap. */
 @Tag("system")
+@Tag("exclusive")
 class SmallHeapIT {
 
     private static final int VALUE_BYTES = 16 << 10;

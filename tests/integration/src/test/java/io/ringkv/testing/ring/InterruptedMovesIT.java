@@ -2,15 +2,19 @@ package io.ringkv.testing.ring;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Rotation;
 import io.ringkv.testing.ring.InterruptedMoves.Moment;
 import io.ringkv.testing.ring.InterruptedMoves.Victim;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Whichever process is killed at whichever step of a move, the move ends, and nothing is left behind. */
 @Tag("system")
@@ -33,26 +37,33 @@ final class InterruptedMovesIT {
 
     /** Each step, moment and victim; in one JVM, which takes a quarter of the time of processes. */
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("cases")
     @Tag("soak")
-    void aMoveEndsWhicheverMemberIsKilledAt(InterruptedStep step) {
-        interruptAll(step, new EmbeddedLauncher());
+    void aMoveEndsWhicheverMemberIsKilledAt(InterruptedStep step, Moment moment) {
+        interruptAll(step, moment, new EmbeddedLauncher());
     }
 
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("cases")
     @Tag("soak")
-    void aMoveEndsWhicheverProcessIsKilledAt(InterruptedStep step) {
-        interruptAll(step, new ProcessLauncher(root));
+    void aMoveEndsWhicheverProcessIsKilledAt(InterruptedStep step, Moment moment) {
+        interruptAll(step, moment, new ProcessLauncher(root));
     }
 
-    private void interruptAll(InterruptedStep step, Launcher launcher) {
+    static List<Arguments> cases() {
+        return Rotation.share(
+                Stream.of(InterruptedStep.values())
+                        .flatMap(step -> Stream.of(Moment.values()).map(moment -> Arguments.of(step, moment)))
+                        .toList(),
+                1);
+    }
+
+    private void interruptAll(InterruptedStep step, Moment moment, Launcher launcher) {
         try (InterruptedMoves moves = new InterruptedMoves(root, launcher)) {
             try {
-                for (Moment moment : Moment.values()) {
-                    for (Victim victim : Victim.values()) {
-                        moves.interrupt(step, moment, victim);
-                    }
+
+                for (Victim victim : Victim.values()) {
+                    moves.interrupt(step, moment, victim);
                 }
             } finally {
                 print(moves);

@@ -1,8 +1,10 @@
 package io.ringkv.testing.ring;
 
+import io.ringkv.common.Rotation;
 import io.ringkv.testing.ring.InterruptedSplits.Victim;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,7 +35,7 @@ final class InterruptedSplitsIT {
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void aSplitEndsAtWhicheverStepItLoses(Victim victim) {
         try (InterruptedSplits splits = new InterruptedSplits(root)) {
-            for (SplitStep step : SplitStep.values()) {
+            for (SplitStep step : Rotation.share(List.of(SplitStep.values()), 2)) {
                 splits.interrupt(step, victim);
             }
         }

@@ -9,6 +9,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Servers join, die, return and leave; managers die; the ring looks after itself, and clients notice nothing but time. */
 @Tag("system")
+@Tag("exclusive")
 final class RingLifeIT {
     private static final Duration DOWN_AFTER = Duration.ofSeconds(3);
     private static final Duration DOWN_AFTER_OF_PROCESSES = Duration.ofSeconds(8);

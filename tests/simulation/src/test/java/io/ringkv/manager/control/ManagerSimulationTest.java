@@ -2,6 +2,7 @@ package io.ringkv.manager.control;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Rotation;
 import io.ringkv.manager.operation.OperationKind;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -29,7 +30,7 @@ class ManagerSimulationTest {
     private static final int HOURS = 1_000;
 
     private static final int WORLDS = 20;
-    private static final int SOAK_FACTOR = 100;
+    private static final int SOAK_FACTOR = Rotation.rounds(100, 4);
     private static final int SABOTAGED_WORLDS = 60;
     private static final int SABOTAGED_HOURS = 25;
 

@@ -2,6 +2,7 @@ package io.ringkv.server.storage.mapdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.common.Rotation;
 import io.ringkv.server.storage.ShardStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Bytes of the mapped file change while the store is open: a read gives what was written, or fails. Never anything else. */
 final class StoreDamageTest {
     private static final int SEEDS = 60;
-    private static final int SOAK_SEEDS = 3_000;
+    private static final int SOAK_SEEDS = Rotation.rounds(3_000, 600);
 
     @TempDir
     private Path directory;
