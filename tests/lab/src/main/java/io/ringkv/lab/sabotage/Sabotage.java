@@ -259,7 +259,7 @@ public enum Sabotage {
     },
     /** Shared locks stop only transactions. */
     WRITE_PAST_LOCK(
-            "a plain write ignores the shared locks of a read-only transaction",
+            "a plain write ignores the shared locks that a client of release 0.2 takes for reading",
             runs(BANK, "none", 20).withKeys(10)) {
         @Override
         public ServerParts server(String label) {
@@ -283,7 +283,7 @@ public enum Sabotage {
             return ForwardingReader.server(WrongIsolation::withMultiGetsPastLocks);
         }
     },
-    /** Multi-gets miss a transaction that commits while they wait. */
+    /** Multi-gets miss an acknowledged commit behind another lock. */
     MULTI_GET_WAITS_ONCE(
             "a multi-get waits only for the first lock that it meets",
             runs(APPEND, "none", 20).withKeys(10)) {

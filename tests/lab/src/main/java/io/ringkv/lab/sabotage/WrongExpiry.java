@@ -21,7 +21,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Sabotages that delete keys which have not expired. */
 final class WrongExpiry {
-    private static final long SILENCE_MILLIS = 500;
+    /** Two silences must fit into an election: the first makes the leader look up its leases, and the second ends them. */
+    private static final long SILENCE_MILLIS = 200;
+
     private static final long CLIENT_ID = 1;
 
     private WrongExpiry() {}

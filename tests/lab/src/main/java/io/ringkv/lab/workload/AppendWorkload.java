@@ -6,7 +6,6 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.MultiGetResult;
-import io.ringkv.client.PutResult;
 import io.ringkv.client.Scan;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.common.id.ShardId;
@@ -300,8 +299,8 @@ final class AppendWorkload implements Workload {
         }
 
         /**
-         * While a multi-get waits for the first list, a transaction commits and keeps the second locked, and then a plain
-         * put appends to the third. A multi-get that waits only once finds the put without the transaction.
+         * A multi-get meets the lock of a transaction that is then aborted, and after it the lock of an acknowledged one. Both
+         * are prepared first, because a waiting multi-get keeps later transactions from its keys.
          */
         private Map<Bytes, KeyValue> multiGetPastTwoLocks(String home, String group, Access access) {
             List<MicroOperation> reads = readsOf(group);
@@ -309,19 +308,13 @@ final class AppendWorkload implements Workload {
             if (!blocker.prepare()) {
                 return entries(reads, access);
             }
-            CompletableFuture<MultiGetResult> waiting = access.client()
-                    .multiGet(reads.stream().map(AppendWorkload.this::key).toList(), access.read());
-            access.alongside(commitLeavingLock(home, group, 1));
-            MicroOperation plain = first(group, 2);
-            access.alongside(call(List.of(plain), other -> {
-                CompletableFuture<PutResult> put =
-                        other.client().put(key(plain), extended(Optional.empty(), plain), other.write());
-                // Awaiting the put first would give the home's leader more time to release the second list.
-                blocker.abort();
-                Futures.await(put);
-                return answer(List.of(plain));
-            }));
-            return Futures.await(waiting).entries();
+access.alongside(commitLeavingLock(home, group, 1));
+access.alongside(call(reads, other -> {
+CompletableFuture<MultiGetResult> waiting = other.client().multiGet(reads.stream().map(AppendWorkload.this::key).toList(), other.read());
+blocker.abort();
+return answer(reads, Futures.await(waiting).entries());
+}));
+return entries(reads, access);
         }
 
         /**
