@@ -156,7 +156,7 @@ final class LabIT {
 
     @Tag("soak")
     @ParameterizedTest
-    @ValueSource(strings = {"bank", "append"})
+    @ValueSource(strings = {"bank", "append", "contention"})
     void aRunOfTransactionsCanBeCheckedReportedAndReplayed(String workload) throws IOException {
         Path run = directory.resolve(workload + "-first");
         String again = directory.resolve(workload + "-again").toString();

@@ -110,7 +110,7 @@ final class FaultScriptsIT {
 
         Finished first = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
         assertThat(first.exitCode()).isEqualTo(130);
-        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(13);
+        assertThat(Files.readAllLines(suite.resolve("table.tsv"))).hasSize(18);
         assertThat(suite.resolve("cluster")).doesNotExist();
         Files.delete(broken);
         Finished second = machine.run("faults/all", "--dir", suite.toString(), "--time", "1s");
@@ -121,14 +121,17 @@ final class FaultScriptsIT {
         assertThat(calls("mixed", "all"))
                 .singleElement()
                 .satisfies(call -> assertThat(call).contains("--time 10s", "--out " + suite.resolve("mixed-all")));
-        assertThat(calls("register", "kill")).singleElement().asString().contains("--time 1s --seed 1 ");
-        assertThat(calls("commands", "kill")).singleElement().asString().contains("--time 1s --seed 2 ");
+        assertThat(calls("register", "kill")).singleElement().asString().contains("--time 1s --seed 2 ");
+        assertThat(calls("commands", "kill")).singleElement().asString().contains("--time 1s --seed 3 ");
         assertThat(second.out())
                 .containsPattern("kill +register +123 +4 +817 ms +ok\n")
                 .containsPattern("power +counter +123 +4 +817 ms +VIOLATED\n");
         assertThat(second.err())
                 .contains("counter kill ended with 6: " + suite.resolve("counter-kill.log"))
                 .contains("counter power ended with 8: " + suite.resolve("counter-power.log"));
+        for (WorkloadKind kind : WorkloadKind.values()) {
+            assertThat(machine.calls()).anyMatch(call -> call.contains("--workload " + kind + " "));
+        }
         for (FaultKind kind : FaultKind.values()) {
             assertThat(calls("mixed", kind.toString())).as("%s", kind).hasSize(1);
         }
@@ -167,8 +170,15 @@ final class FaultScriptsIT {
                 cluster = call;
                 clusters++;
             } else if (run.find()) {
-                FaultKind kind = FaultKind.named(run.group(2));
-                for (FaultKind each : kind == null ? List.of(FaultKind.values()) : List.of(kind)) {
+                String nemesis = run.group(2);
+                assertThat(cluster.contains("--secure"))
+                        .as("%s on %s", call, cluster)
+                        .isEqualTo(nemesis.equals("kill,pause"));
+                List<FaultKind> kinds = Stream.of(FaultKind.values())
+                        .filter(kind -> nemesis.equals(FaultKind.ALL)
+                                || List.of(nemesis.split(",", -1)).contains(kind.toString()))
+                        .toList();
+                for (FaultKind each : kinds) {
                     Capability need = each.need().orElse(null);
                     if (need != null) {
                         assertThat(cluster.contains(need.flag()))
@@ -180,7 +190,7 @@ final class FaultScriptsIT {
         }
         assertThat(clusters)
                 .as("one for each need, and one after each run that was not ok")
-                .isEqualTo(7 + 2);
+                .isEqualTo(8 + 2);
         assertThat(finished.err()).contains("no clocks: libfaketime is missing");
     }
 

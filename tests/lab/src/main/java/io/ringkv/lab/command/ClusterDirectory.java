@@ -2,6 +2,7 @@ package io.ringkv.lab.command;
 
 import io.ringkv.cli.Scripts;
 import io.ringkv.cli.bench.MemberProcess;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.lab.nemesis.Capability;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -64,6 +66,17 @@ final class ClusterDirectory {
             addresses.add(host(121 + k) + ":" + (base + 1000 + 10 * k));
         }
         return String.join(",", addresses);
+    }
+
+    /** The TLS files of the user admin, if the cluster was created with {@code --secure}. */
+    Optional<TlsOptions> tls() {
+        Path files = directory.resolve("tls");
+        return "yes".equals(settings.get("SECURE"))
+                ? Optional.of(new TlsOptions(
+                        files.resolve("ca.crt"),
+                        Optional.of(files.resolve("client.crt")),
+                        Optional.of(files.resolve("client.key"))))
+                : Optional.empty();
     }
 
     /** The capabilities that the cluster was created with. */

@@ -2,7 +2,9 @@ package io.ringkv.lab.command;
 
 import io.ringkv.cli.CliContext;
 import io.ringkv.cli.Main;
+import io.ringkv.cli.TlsFlags;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -14,6 +16,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Copies the settings of an existing {@code scripts/cluster} cluster, and what its members logged during a run, into
@@ -86,13 +89,15 @@ final class ClusterRecord {
     }
 
     /** Saves the output of {@code ringkv doctor}: the cluster's versions, disks, clocks and problems. */
-    static void examine(String endpoints, Path file) throws IOException {
+    static void examine(String endpoints, Optional<TlsOptions> tls, Path file) throws IOException {
+        Map<String, String> environment = new HashMap<>();
+        TlsFlags.export(tls, environment);
         try (OutputStream out = Files.newOutputStream(file)) {
             CliContext context = new CliContext(
                     InputStream.nullInputStream(),
                     out,
                     OutputStream.nullOutputStream(),
-                    Map.of(),
+                    environment,
                     false,
                     false,
                     RingKvClient::connect,

@@ -1,7 +1,9 @@
 package io.ringkv.lab.command;
 
+import io.ringkv.cli.TlsFlags;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.lab.nemesis.Capability;
 import io.ringkv.lab.nemesis.Fault;
 import io.ringkv.lab.nemesis.FaultKind;
@@ -21,6 +23,7 @@ import java.nio.file.Path;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.UnaryOperator;
@@ -76,9 +79,10 @@ final class PlannedRun {
     /** Its record is on the disk before anything else can go wrong. */
     private RunResult run(RunDirectory directory, String endpoints, FaultInjector injector) throws Exception {
         RunListener listener = new ProgressListener(directory);
-        ClusterRecord.examine(endpoints, directory.path().resolve("doctor.json"));
+        ClusterRecord.examine(endpoints, tls(), directory.path().resolve("doctor.json"));
         try (signal) {
             RunResult result = new LabRun(endpoints, document.plan(), injector, listener, client())
+                    .withTls(tls())
                     .run()
                     .without(wanted);
             directory.writeResult(document.plan(), result);
@@ -106,7 +110,7 @@ final class PlannedRun {
         Path place = Path.of(document.cluster());
         ProcessCluster named = new ProcessCluster(
                 TemporaryCluster.script(environment), place, directory.path().resolve("cluster.log"), Map.of());
-        try (RingKvClient observer = RingKvClient.connect(ClientOptions.of(document.endpoints()))) {
+        try (RingKvClient observer = connect(document.endpoints())) {
             MemberIds members = ClusterDirectory.read(place).running();
             Nemesis faults = new Nemesis(named, document.schedule(), observer, members, printer::fault);
             Thread atExit = new Thread(faults::abort, "lab-undo");
@@ -121,6 +125,22 @@ final class PlannedRun {
                 forget(atExit);
             }
         }
+    }
+
+    private RingKvClient connect(String endpoints) {
+        ClientOptions.Builder options = ClientOptions.builder().endpoints(endpoints);
+        tls().ifPresent(options::tls);
+        return RingKvClient.connect(options.build());
+    }
+
+    /** A temporary cluster uses plaintext, and a cluster directory has its own files. */
+    private Optional<TlsOptions> tls() {
+        if (document.servers() > 0) {
+            return Optional.empty();
+        }
+        return document.cluster().isEmpty()
+                ? new TlsFlags().resolve(environment)
+                : ClusterDirectory.read(Path.of(document.cluster())).tls();
     }
 
     private static void forget(Thread atExit) {
@@ -169,7 +189,7 @@ final class PlannedRun {
                     .write(directory.path());
             printer.say(document.schedule().size() + " faults are scheduled");
             RunResult result;
-            try (RingKvClient observer = RingKvClient.connect(ClientOptions.of(addresses))) {
+            try (RingKvClient observer = connect(addresses)) {
                 Nemesis faults = new Nemesis(
                         own, document.schedule(), observer, MemberIds.first(servers, managers), printer::fault);
                 result = run(directory, addresses, faults);

@@ -2,7 +2,9 @@ package io.ringkv.lab.run;
 
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.ringkv.client.ClientOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.TlsOptions;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
@@ -56,6 +58,7 @@ public final class LabRun {
     private final List<String> doubts = new ArrayList<>();
     private Duration recoveryTimeout = RECOVERY_TIMEOUT;
     private String note = "";
+    private Optional<TlsOptions> tls = Optional.empty();
 
     /** @param injector injects the faults */
     public LabRun(String endpoints, RunPlan plan, FaultInjector injector, RunListener listener) {
@@ -74,6 +77,12 @@ public final class LabRun {
         this.injector = injector;
         this.listener = listener;
         this.around = around;
+    }
+
+    /** Makes the callers connect with these TLS files, if there are any. */
+    public LabRun withTls(Optional<TlsOptions> files) {
+        tls = files;
+        return this;
     }
 
     /** Replaces {@link #RECOVERY_TIMEOUT}, the time that the cluster has to recover after the load. */
@@ -95,13 +104,14 @@ public final class LabRun {
             List<RingKvClient> clients = new ArrayList<>();
             try {
                 for (int i = 0; i < clientCount; i++) {
-                    clients.add(around.apply(RingKvClient.connect(plan.workload()
+                    ClientOptions.Builder options = plan.workload()
                             .clientOptions()
                             .endpoints(endpoints)
                             .software("ringkv-lab")
                             .meterRegistry(metrics)
-                            .eventLoops(loops)
-                            .build())));
+                            .eventLoops(loops);
+                    tls.ifPresent(options::tls);
+                    clients.add(around.apply(RingKvClient.connect(options.build())));
                 }
                 return run(clients, connections, recorder);
             } finally {

@@ -308,13 +308,14 @@ final class AppendWorkload implements Workload {
             if (!blocker.prepare()) {
                 return entries(reads, access);
             }
-access.alongside(commitLeavingLock(home, group, 1));
-access.alongside(call(reads, other -> {
-CompletableFuture<MultiGetResult> waiting = other.client().multiGet(reads.stream().map(AppendWorkload.this::key).toList(), other.read());
-blocker.abort();
-return answer(reads, Futures.await(waiting).entries());
-}));
-return entries(reads, access);
+            access.alongside(commitLeavingLock(home, group, 1));
+            access.alongside(call(reads, other -> {
+                CompletableFuture<MultiGetResult> waiting = other.client()
+                        .multiGet(reads.stream().map(AppendWorkload.this::key).toList(), other.read());
+                blocker.abort();
+                return answer(reads, Futures.await(waiting).entries());
+            }));
+            return entries(reads, access);
         }
 
         /**

@@ -98,6 +98,13 @@ public enum WorkloadKind {
             return new AppendWorkload(space, groups);
         }
     },
+    /** Progress under contention. */
+    CONTENTION("callers that compete for a few keys and locks: detects failed calls, starvation and late expiry") {
+        @Override
+        Workload create(KeySpace space, List<String> keys, List<String> groups, int callers) {
+            return new ContentionWorkload(space, keys);
+        }
+    },
     /** The workloads that need no more than feature level 1. */
     MIXED("register, set, counter, batch and scan at the same time") {
         @Override

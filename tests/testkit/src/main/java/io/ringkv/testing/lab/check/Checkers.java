@@ -83,6 +83,7 @@ public final class Checkers {
             case SCAN -> new ScanChecker();
             case WATCH -> new WatchChecker();
             case LOCK -> new LockChecker();
+            case CONTENTION -> new ProgressChecker();
         };
     }
 

@@ -2,7 +2,7 @@ package io.ringkv.testing.lab.check;
 
 import io.ringkv.testing.lab.history.Operation;
 
-/** The only rule of the checkers that compares times: nothing expires early. Stateless. */
+/** The only safety rule of the checkers that compares times: nothing expires early. Stateless. */
 final class TimeToLive {
     /** Allows for a server whose clock runs faster than the history's. */
     private static final double GUARANTEED_SHARE = 0.9;

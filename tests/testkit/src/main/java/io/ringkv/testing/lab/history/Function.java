@@ -81,7 +81,14 @@ public enum Function {
     /** In: the fencing token. */
     RELEASE("release", Subject.LOCK),
     /** Stores a fencing token; refused unless it holds the lock. In: the token. Out: the token stored before, or 0. */
-    GUARDED_WRITE("guarded-write", Subject.LOCK);
+    GUARDED_WRITE("guarded-write", Subject.LOCK),
+
+    /** A call that competes with all others for what the key names. In: what it does. */
+    CONTEND("contend", Subject.CONTENTION),
+    /** In: the milliseconds since the key was due to expire. Out: {@code true} or {@code false}, whether it exists. */
+    OVERDUE_READ("overdue-read", Subject.CONTENTION),
+    /** A guarded write that begins after its lease was revoked; must be refused. */
+    REVOKED_WRITE("revoked-write", Subject.CONTENTION);
 
     private static final Map<String, Function> BY_TEXT =
             Stream.of(values()).collect(Collectors.toUnmodifiableMap(Function::text, UnaryOperator.identity()));
@@ -112,6 +119,8 @@ public enum Function {
     /** Returns whether a successful call returns a value. */
     public boolean answers() {
         return switch (this) {
+            case OVERDUE_READ -> true;
+            case CONTEND, REVOKED_WRITE -> false;
             case BALANCES, TXN -> true;
             case OPEN_ACCOUNTS, TRANSFER -> false;
             case READ, SESSION_READ, DELETE, INCREMENT, COUNT, TOTAL, MEMBERS, READ_ALL, SCAN -> true;
@@ -124,6 +133,8 @@ public enum Function {
     /** Returns whether the function is read-only. */
     public boolean isRead() {
         return switch (this) {
+            case OVERDUE_READ -> true;
+            case CONTEND, REVOKED_WRITE -> false;
             case BALANCES -> true;
             case OPEN_ACCOUNTS, TRANSFER, TXN -> false;
             case READ, SESSION_READ, TOTAL, MEMBERS, READ_ALL, SCAN -> true;

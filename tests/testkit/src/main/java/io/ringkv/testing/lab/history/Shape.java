@@ -34,9 +34,9 @@ final class Shape {
                         function,
                         input,
                         "a value and its TTL, or nothing");
-            case ATTACH, RELEASE, GUARDED_WRITE -> require(isNumber(input), function, input, "a number");
+            case ATTACH, RELEASE, GUARDED_WRITE, OVERDUE_READ -> require(isNumber(input), function, input, "a number");
             case ACQUIRE -> require(input instanceof Datum.Text, function, input, "the name of a lease");
-            case LIST, WATCH, RENEW, REVOKE, EXISTS -> {}
+            case LIST, WATCH, RENEW, REVOKE, EXISTS, CONTEND, REVOKED_WRITE -> {}
         }
     }
 
@@ -66,8 +66,9 @@ final class Shape {
                 require(output instanceof Datum.Items, function, output, "a list of changes");
                 output.items().forEach(ObservedChange::parse);
             }
-            case EXISTS -> require(output.toString().matches("true|false"), function, output, "true or false");
-            case ATTACH, RENEW, REVOKE, RELEASE -> {}
+            case EXISTS, OVERDUE_READ ->
+                require(output.toString().matches("true|false"), function, output, "true or false");
+            case ATTACH, RENEW, REVOKE, RELEASE, CONTEND, REVOKED_WRITE -> {}
         }
     }
 

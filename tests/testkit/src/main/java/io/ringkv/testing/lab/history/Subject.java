@@ -19,7 +19,9 @@ public enum Subject {
     /** Keys that are watched; each watcher must receive every change of a key once and in order. */
     WATCH("watch"),
     /** Locks and leases; fencing tokens must rise and exclude former holders, and a live lease must keep its keys. */
-    LOCK("lock");
+    LOCK("lock"),
+    /** Keys that many callers compete for; outside faults, every call must be served and expiry must be on time. */
+    CONTENTION("contention");
 
     private final String text;
 

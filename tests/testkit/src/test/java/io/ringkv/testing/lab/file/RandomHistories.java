@@ -85,9 +85,9 @@ final class RandomHistories {
             case WRITE, WRITE_ALL, ADD, INSERT, REMOVE -> value();
             case READ, SESSION_READ, DELETE, TOTAL, MEMBERS, READ_ALL, SCAN -> Datum.nothing();
             case CHANGE -> random.nextBoolean() ? Datum.nothing() : Datum.of(List.of(value(), Datum.of(1000)));
-            case ATTACH, RELEASE, GUARDED_WRITE -> Datum.of(random.nextLong());
+            case ATTACH, RELEASE, GUARDED_WRITE, OVERDUE_READ -> Datum.of(random.nextLong());
             case ACQUIRE, LIST, WATCH -> value();
-            case RENEW, REVOKE, EXISTS -> Datum.nothing();
+            case RENEW, REVOKE, EXISTS, CONTEND, REVOKED_WRITE -> Datum.nothing();
         };
     }
 
@@ -109,8 +109,8 @@ final class RandomHistories {
             case WRITE, CAS, ADD, WRITE_ALL, CAS_ALL, INSERT, REMOVE -> Datum.nothing();
             case CHANGE, ACQUIRE, GUARDED_WRITE -> Datum.of(random.nextLong());
             case LIST, WATCH -> Datum.ofTexts(List.of("a@1 put v1 " + text(), "a@2 expire"));
-            case EXISTS -> Datum.of("false");
-            case ATTACH, RENEW, REVOKE, RELEASE -> Datum.nothing();
+            case EXISTS, OVERDUE_READ -> Datum.of("false");
+            case ATTACH, RENEW, REVOKE, RELEASE, CONTEND, REVOKED_WRITE -> Datum.nothing();
         };
     }
 
