@@ -20,6 +20,9 @@ public final class Lease implements AutoCloseable {
     private final CompletableFuture<Boolean> ended = new ClientFuture<>();
     private volatile long renewedNanos;
 
+    /** Identifies the timer of the next renewal. Only on the event loop. */
+    private long latestTimer;
+
     private Lease(Calls calls, Leases leases, LeaseId id, Duration ttl, long sentNanos) {
         this.calls = calls;
         this.leases = leases;
@@ -91,22 +94,36 @@ public final class Lease implements AutoCloseable {
     }
 
     private void renewAfter(long sentNanos) {
-        after(sentNanos + ttl.toNanos() / RENEWALS_PER_TTL - calls.nanos(), this::renew);
+        renewIn(sentNanos + ttl.toNanos() / RENEWALS_PER_TTL - calls.nanos());
+    }
+
+    /** Schedules the next renewal, in place of the one that was scheduled before. */
+    private void renewIn(long nanos) {
+        long timer = ++latestTimer;
+        after(nanos, () -> {
+            if (timer == latestTimer) {
+                renew();
+            }
+        });
     }
 
     private void renew() {
         long sentNanos = calls.nanos();
         Duration timeout =
                 Duration.ofMillis(Math.min(ttl.toMillis() / RENEWALS_PER_TTL, Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS));
+        // If this renewal is slow, another one runs beside it, and either may succeed.
+        renewIn(ttl.toNanos() / RENEWALS_PER_TTL / 2);
         var unused = leases.send(OperationType.OPERATION_TYPE_RENEW, id, timeout)
                 .whenComplete((renewed, failure) -> {
                     if (!isAlive() || (failure != null && !Calls.isTransient(failure))) {
                         ended.complete(true);
-                    } else if (failure != null) {
-                        after(RETRY_NANOS, this::renew);
-                    } else {
-                        renewedNanos = sentNanos;
-                        renewAfter(sentNanos);
+                    } else if (sentNanos - renewedNanos > 0) {
+                        if (failure != null) {
+                            renewIn(RETRY_NANOS);
+                        } else {
+                            renewedNanos = sentNanos;
+                            renewAfter(sentNanos);
+                        }
                     }
                 });
     }

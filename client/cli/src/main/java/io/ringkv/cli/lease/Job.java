@@ -41,19 +41,27 @@ final class Job implements AutoCloseable {
     /** These would suspend this process, and with it the renewal of the lease. */
     private static final List<String> SUSPENDING = List.of("TSTP", "TTIN", "TTOU");
 
+    /**
+     * Leads the job's session and waits for the command, without a time limit. The command must not be the leader, or its
+     * own setsid would fail or fork. Unlike a shell, this parent leaves the environment as it is.
+     */
+    private static final List<String> PARENT = List.of("setsid", "--", "timeout", "--foreground", "--", "0");
+
     private final Process command;
     private final JobProcesses processes;
     private final JobWatchdog watchdog;
     private final Lease lease;
+    private final LockMonitor lock;
     private final Map<String, @Nullable Object> formerHandlers = new HashMap<>();
-    private Duration grace;
+    private final Duration grace;
     private boolean sparesDaemons;
 
-    private Job(ProcessBuilder builder, List<String> detach, Lease lease, Duration grace) throws IOException {
+    private Job(ProcessBuilder builder, boolean hasParent, LockMonitor lock, Duration grace) throws IOException {
+        this.lock = lock;
+        this.lease = lock.lease();
         String marker = LEASE_VARIABLE + "=" + lease.id();
-        this.lease = lease;
         this.grace = grace;
-        this.watchdog = new JobWatchdog(detach, marker);
+        this.watchdog = new JobWatchdog(isProgram("setsid") ? List.of("setsid", "--") : List.of(), marker);
         // The handlers come first, so that no signal has its default effect while the command runs.
         CompletableFuture<Job> started = new CompletableFuture<>();
         Stream.concat(FORWARDED.stream(), SUSPENDING.stream())
@@ -66,7 +74,7 @@ final class Job implements AutoCloseable {
             endSupervision();
             throw e;
         }
-        this.processes = new JobProcesses(command.toHandle(), marker);
+        this.processes = new JobProcesses(command.toHandle(), hasParent, marker);
         started.complete(this);
     }
 
@@ -77,11 +85,10 @@ final class Job implements AutoCloseable {
      * @param grace the time between SIGTERM and SIGKILL when it is stopped
      */
     static Job start(
-            List<String> command, Map<String, String> variables, boolean withInput, Lease lease, Duration grace) {
-        List<String> detach = isProgram("setsid") ? List.of("setsid", "--") : List.of();
+            List<String> command, Map<String, String> variables, boolean withInput, LockMonitor lock, Duration grace) {
         // Java explains why a program cannot run, whereas an exit code of setsid would look like the job's.
-        List<String> words =
-                new ArrayList<>(JobProcesses.mayHaveTerminal() || !isProgram(command.get(0)) ? List.of() : detach);
+        boolean hasParent = !JobProcesses.mayHaveTerminal() && isProgram(command.get(0)) && isParentAvailable();
+        List<String> words = new ArrayList<>(hasParent ? PARENT : List.of());
         words.addAll(command);
         ProcessBuilder builder = new ProcessBuilder(words).inheritIO();
         if (!withInput) {
@@ -89,14 +96,29 @@ final class Job implements AutoCloseable {
         }
         JobEnvironment.restore(builder.environment());
         builder.environment().putAll(variables);
-        builder.environment().put(LEASE_VARIABLE, lease.id().toString());
+        builder.environment().put(LEASE_VARIABLE, lock.lease().id().toString());
         try {
-            return new Job(builder, detach, lease, grace);
+            return new Job(builder, hasParent, lock, grace);
         } catch (IOException e) {
             throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                     .sentence(String.valueOf(e.getMessage()))
                     .advice("Name a program and its arguments; for a pipeline, use sh -c '...'")
                     .build();
+        }
+    }
+
+    /** Tries it, because the timeout of BusyBox has other options. */
+    private static boolean isParentAvailable() {
+        try {
+            return new ProcessBuilder(Stream.concat(PARENT.stream(), Stream.of("true"))
+                                    .toList())
+                            .start()
+                            .onExit()
+                            .join()
+                            .exitValue()
+                    == 0;
+        } catch (IOException notInstalled) {
+            return false;
         }
     }
 
@@ -115,19 +137,13 @@ final class Job implements AutoCloseable {
      *
      * @throws RingKvException LOCK_LOST if the lock is lost, or its lease has only the time left that stopping may take
      */
-    int await(LockMonitor lock) throws InterruptedException, ExecutionException {
+    int await() throws InterruptedException, ExecutionException {
         // The lease is renewed after a third of its TTL, which leaves another third for retries.
         Duration reserve =
                 Collections.min(List.of(grace.plus(KILL_MARGIN), lease.ttl().dividedBy(3)));
-        try {
-            int exitCode = lock.await(command.onExit().thenApply(Process::exitValue), reserve, this::running);
-            sparesDaemons = exitCode < 128;
-            return exitCode;
-        } finally {
-            if (lock.isLost()) {
-                grace = Collections.min(List.of(grace, KILL_MARGIN));
-            }
-        }
+        int exitCode = lock.await(command.onExit().thenApply(Process::exitValue), reserve, this::running);
+        sparesDaemons = exitCode < 128;
+        return exitCode;
     }
 
     private void signalled(String name) {
@@ -135,7 +151,7 @@ final class Job implements AutoCloseable {
             pause(RESUME_MILLIS);
             watchdog.send("CONT", processes.find());
         } else {
-            watchdog.send(name, List.of(command.toHandle()));
+            watchdog.send(name, processes.command());
         }
     }
 
@@ -159,10 +175,17 @@ final class Job implements AutoCloseable {
         long startedNanos = System.nanoTime();
         boolean wasAlive = lease.isAlive();
         List<ProcessHandle> left = survivors();
-        left.forEach(ProcessHandle::destroy);
+        // The parent would pass the signal on, and the command would get it twice.
+        (left.size() == 1 ? left.stream() : left.stream().filter(process -> !processes.isParent(process)))
+                .forEach(ProcessHandle::destroy);
+        Duration killAfter = grace;
         watchdog.send("CONT", left);
         while (!left.isEmpty()) {
-            if (Duration.ofNanos(System.nanoTime() - startedNanos).compareTo(grace) >= 0
+            Duration elapsed = Duration.ofNanos(System.nanoTime() - startedNanos);
+            if (lock.checkLost()) {
+                killAfter = Collections.min(List.of(killAfter, elapsed.plus(KILL_MARGIN)));
+            }
+            if (elapsed.compareTo(killAfter) >= 0
                     || (wasAlive && lease.remaining().compareTo(KILL_MARGIN) <= 0)) {
                 left.forEach(ProcessHandle::destroyForcibly);
             }

@@ -14,10 +14,14 @@ import java.util.Set;
  * its marker variable. The last two rules find the processes whose parent has exited. Thread-safe.
  */
 final class JobProcesses {
-    private final long command;
+    private final ProcessHandle root;
+    private final boolean hasParent;
     private final String marker;
     private final Optional<Stat> self = Stat.of(ProcessHandle.current());
     private final Set<ProcessHandle> known = new LinkedHashSet<>();
+
+    /** The ids that the sessions of the command and its parent have, if they start any. */
+    private final Set<Long> sessions = new LinkedHashSet<>();
 
     /** Fields of /proc/PID/stat. */
     private record Stat(boolean isZombie, long session, boolean hasTerminal, long startTicks) {
@@ -32,11 +36,25 @@ final class JobProcesses {
         }
     }
 
-    /** @param marker a NAME=VALUE that is in the environment of this job only */
-    JobProcesses(ProcessHandle command, String marker) {
-        this.command = command.pid();
+    /**
+     * @param hasParent whether the root is a parent that waits for the command, or the command itself
+     * @param marker a NAME=VALUE that is in the environment of this job only
+     */
+    JobProcesses(ProcessHandle root, boolean hasParent, String marker) {
+        this.root = root;
+        this.hasParent = hasParent;
         this.marker = marker;
-        known.add(command);
+        known.add(root);
+        sessions.add(root.pid());
+    }
+
+    /** The process of the command, if there is one. */
+    List<ProcessHandle> command() {
+        return hasParent ? root.children().toList() : List.of(root);
+    }
+
+    boolean isParent(ProcessHandle process) {
+        return hasParent && process.equals(root);
     }
 
     /** Whether this process has a controlling terminal, or the platform does not tell. */
@@ -44,8 +62,11 @@ final class JobProcesses {
         return Stat.of(ProcessHandle.current()).map(Stat::hasTerminal).orElse(true);
     }
 
-    /** The processes that are running now, the command first. */
+    /** The processes that are running now, the root first. */
     synchronized List<ProcessHandle> find() {
+        if (sessions.size() == 1 && root.isAlive()) {
+            command().forEach(process -> sessions.add(process.pid()));
+        }
         ProcessHandle.allProcesses()
                 .filter(process -> !known.contains(process) && belongs(process))
                 .forEach(known::add);
@@ -60,16 +81,16 @@ final class JobProcesses {
     }
 
     /** Whether a process has detached itself into a session of its own. */
-    boolean isDaemon(ProcessHandle process) {
+    synchronized boolean isDaemon(ProcessHandle process) {
         return Stat.of(process)
-                .filter(stat -> stat.session != command && stat.session != self.orElseThrow().session)
+                .filter(stat -> !sessions.contains(stat.session) && stat.session != self.orElseThrow().session)
                 .isPresent();
     }
 
     private boolean belongs(ProcessHandle process) {
         return Stat.of(process)
                 .filter(stat -> stat.startTicks >= self.orElseThrow().startTicks)
-                .filter(stat -> stat.session == command
+                .filter(stat -> sessions.contains(stat.session)
                         || ("\0" + read(process, "environ").orElse("")).contains("\0" + marker + "\0"))
                 .isPresent();
     }

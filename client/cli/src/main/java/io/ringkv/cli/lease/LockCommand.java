@@ -70,8 +70,9 @@ public final class LockCommand extends HoldingCommand {
             TlsFlags.export(options.tls(), variables);
         }
         // The shell keeps standard input to itself.
-        try (Job job = Job.start(command, variables, context().in().equals(System.in), lock.lease(), killAfter)) {
-            return job.await(new LockMonitor(client, lock));
+        try (Job job = Job.start(
+                command, variables, context().in().equals(System.in), new LockMonitor(client, lock), killAfter)) {
+            return job.await();
         }
     }
 }

@@ -5,6 +5,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.DistributedLock;
 import io.ringkv.client.FencingToken;
 import io.ringkv.client.KeyValue;
+import io.ringkv.client.Lease;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
@@ -22,14 +23,22 @@ final class LockMonitor {
     private final RingKvClient client;
     private final DistributedLock lock;
     private final CompletableFuture<Boolean> deleted = new CompletableFuture<>();
+    private long checkedNanos = System.nanoTime();
 
     LockMonitor(RingKvClient client, DistributedLock lock) {
         this.client = client;
         this.lock = lock;
     }
 
-    /** Whether another client may hold the lock already. */
-    boolean isLost() {
+    Lease lease() {
+        return lock.lease();
+    }
+
+    /** Whether another client may hold the lock already. Starts the next read of the key if that is due. */
+    boolean checkLost() {
+        if (System.nanoTime() - checkedNanos >= CHECK_NANOS) {
+            readKey();
+        }
         return deleted.isDone() || !lock.isHeld();
     }
 
@@ -47,21 +56,29 @@ final class LockMonitor {
         while (!result.isDone()) {
             periodic.run();
             long spareNanos = lock.lease().remaining().minus(reserve).toNanos();
-            if (isLost() || spareNanos <= 0) {
+            if (checkLost() || spareNanos <= 0) {
                 throw lost(token.lock());
             }
             try {
                 over.get(Math.min(CHECK_NANOS, spareNanos), TimeUnit.NANOSECONDS);
             } catch (TimeoutException stillHeld) {
-                var unused = client.get(token.lock(), ReadOptions.defaults().withMetadataOnly(true))
-                        .thenAccept(read -> {
-                            if (read.entry().map(KeyValue::createRevision).orElse(0L) != token.value()) {
-                                deleted.complete(true);
-                            }
-                        });
+                readKey();
             }
         }
         return result.get();
+    }
+
+    /** Never throws, because the job must be stopped even if the client is closed. */
+    private void readKey() {
+        checkedNanos = System.nanoTime();
+        var unused = CompletableFuture.completedFuture(lock.token().lock())
+                .thenCompose(key -> client.get(key, ReadOptions.defaults().withMetadataOnly(true)))
+                .thenAccept(read -> {
+                    if (read.entry().map(KeyValue::createRevision).orElse(0L)
+                            != lock.token().value()) {
+                        deleted.complete(true);
+                    }
+                });
     }
 
     static RingKvException lost(Bytes name) {

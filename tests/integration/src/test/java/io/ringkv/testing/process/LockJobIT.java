@@ -72,6 +72,27 @@ final class LockJobIT {
     }
 
     @Test
+    @EnabledOnOs(OS.LINUX)
+    void waitsForACommandThatStartsItsOwnSession(EmbeddedCluster cluster) {
+        try (CommandRun holder = lock(cluster, "session", "1h", "1s", "exec setsid sh -c 'exit 42'")) {
+            assertThat(holder.exitCode()).as(holder.said()).isEqualTo(42);
+        }
+    }
+
+    @Test
+    void aDeletedKeyEndsTheGracePeriod(EmbeddedCluster cluster) {
+        try (CommandRun holder =
+                lock(cluster, "grace", "1h", "1h", "trap 'echo stopping' TERM; echo $$; while :; do sleep 0.1; done")) {
+            String job = awaitOutput(holder, "\n");
+            signal("TERM", holder);
+            awaitOutput(holder, "stopping");
+            cluster.client().blocking().delete("grace");
+            EmbeddedCluster.await(PATIENCE, () -> !isRunning(job), holder::said);
+            assertThat(holder.out().lines()).containsExactly(job, "stopping");
+        }
+    }
+
+    @Test
     void theJobHasTheCallersEnvironment(EmbeddedCluster cluster) {
         Map<String, String> variables = Map.of(
                 "LC_ALL",
