@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -310,7 +311,7 @@ public final class BlockingRingKvClient implements AutoCloseable {
 
     /** Starts a watch, whose iterator blocks. */
     public Watch watch(WatchRequest request) {
-        return await(mayBlock().watch(request), ErrorCode.UNAVAILABLE);
+        return awaitOrClose(mayBlock().watch(request), Watch::close);
     }
 
     /** Reads a key as it was at a revision of its shard. See {@link ClusterHistory#get}. */
@@ -325,7 +326,17 @@ public final class BlockingRingKvClient implements AutoCloseable {
 
     /** Grants a lease that the client renews until it is closed. See {@link Leases#open}. */
     public Lease openLease(Duration ttl) {
-        return await(mayBlock().leases().open(ttl), ErrorCode.UNAVAILABLE);
+        return awaitOrClose(mayBlock().leases().open(ttl), Lease::close);
+    }
+
+    /** After an interrupt nobody else can close the result, which would send requests for ever. */
+    private static <T> T awaitOrClose(CompletableFuture<T> opened, Consumer<T> close) {
+        try {
+            return await(opened, ErrorCode.UNAVAILABLE);
+        } catch (RingKvException e) {
+            var unused = opened.thenAccept(close);
+            throw e;
+        }
     }
 
     /** Returns when a key expires; empty if it does not exist. */

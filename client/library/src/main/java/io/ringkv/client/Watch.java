@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +35,14 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     private final List<WatchedRange> ranges = new ArrayList<>();
     private final CompletableFuture<Watch> started = new ClientFuture<>();
     private final Events events = new Events();
+    private final AtomicLong bufferedBytes = new AtomicLong();
     private final long startDeadlineNanos;
     private volatile boolean closed;
     private volatile Optional<WatchCursor> initialCursor = Optional.empty();
 
     // Only on the event loop.
     private boolean listing;
+    private int turn;
     private @Nullable CompletableFuture<WatchBatch> pending;
     private @Nullable WatchBatch undelivered;
     private @Nullable Throwable failure;
@@ -98,6 +101,15 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     /** The position before the first event; empty if the watch begins with a listing. */
     public Optional<WatchCursor> initialCursor() {
         return initialCursor;
+    }
+
+    /** About how much memory the changes take that have arrived and are not yet part of a batch. */
+    public long bufferedBytes() {
+        return bufferedBytes.get();
+    }
+
+    void charge(long bytes) {
+        bufferedBytes.addAndGet(bytes);
     }
 
     /** Returns the blocking iterator, always the same one. It ends after {@link WatchEvent.HistoryGone}, or when the watch is closed. */
@@ -211,6 +223,11 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
         } else if (listing && isListed()) {
             listing = false;
             due.add(new WatchEvent.Synced());
+            // No cursor is valid before these changes, so they belong to the batch with the first one.
+            ranges.stream().filter(WatchedRange::isBehindListing).forEach(range -> range.handOver(due, false));
+        } else if (!listing) {
+            turn = (turn + 1) % ranges.size();
+            ranges.get(turn).giveTurn();
         }
         return new WatchBatch(due, cursor(), isConnected);
     }

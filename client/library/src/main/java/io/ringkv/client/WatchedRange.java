@@ -39,7 +39,7 @@ final class WatchedRange {
 
     private static final long RETAIN_EVERY_NANOS = Duration.ofMinutes(10).toNanos();
 
-    /** The limit for buffered changes that the consumer has not asked for. */
+    /** The limit for buffered changes that the consumer has not asked for, in all ranges of a watch together. */
     private static final long READ_AHEAD_BYTES = 256 << 10;
 
     /** Charged for the objects of a buffered change. */
@@ -63,8 +63,11 @@ final class WatchedRange {
     /** Whether the consumer was waiting when the current poll was sent. */
     private boolean wasDemanded;
 
-    /** Whether the last page exceeded the limit for reading ahead. */
-    private boolean isFull;
+    /** The size of the last page if it exceeded the limit for reading ahead, or else 0. */
+    private long excessBytes;
+
+    /** Whether the next poll counts as demanded, although other ranges keep the consumer from waiting. */
+    private boolean hasTurn;
 
     /** Whether the last poll reached the shard's revision without a matching change. */
     private boolean isQuiet;
@@ -137,9 +140,27 @@ final class WatchedRange {
         }
     }
 
+    /** Whether later pages were listed after {@code position}, so that a cursor there would repeat their changes. */
+    boolean isBehindListing() {
+        return position < floor;
+    }
+
+    void giveTurn() {
+        hasTurn = isFull();
+    }
+
+    private boolean isFull() {
+        return excessBytes > 0 && watch.bufferedBytes() + excessBytes > READ_AHEAD_BYTES;
+    }
+
+    private void charge(long bytes) {
+        bufferedBytes += bytes;
+        watch.charge(bytes);
+    }
+
     private void discard(Predicate<Change> condition) {
         changes.removeIf(condition);
-        bufferedBytes = bytesOf(changes);
+        charge(bytesOf(changes) - bufferedBytes);
         position = changes.isEmpty() ? revision : position;
     }
 
@@ -188,10 +209,11 @@ final class WatchedRange {
         if (gone != null || watch.hasEnded()) {
             return;
         }
-        boolean isDemanded = watch.awaitsChanges() && changes.isEmpty();
-        if (!isPolling && (!isFull || isDemanded) && (watch.hasStarted() || !hasBegun())) {
+        boolean isDemanded = (hasTurn || watch.awaitsChanges()) && changes.isEmpty();
+        if (!isPolling && (!isFull() || isDemanded) && (watch.hasStarted() || !hasBegun())) {
             isPolling = true;
             wasDemanded = isDemanded;
+            hasTurn = false;
             calls.watches().add(this);
         }
         if (listFrom != null
@@ -242,7 +264,7 @@ final class WatchedRange {
         isPolling = false;
         isQuiet = page.isEmpty() && !more && reached >= revision;
         if (page.isEmpty()) {
-            isFull = false;
+            excessBytes = 0;
             moveTo(reached);
             advance();
             return;
@@ -250,11 +272,11 @@ final class WatchedRange {
         List<Change> fresh = page.stream()
                 .filter(change -> change.getEntry().getModRevision() > revision && owns(change.getEntry()))
                 .toList();
-        long bytes = bufferedBytes + bytesOf(fresh);
-        isFull = bytes > READ_AHEAD_BYTES;
-        if (!isFull || wasDemanded || watch.awaitsChanges()) {
+        long bytes = bytesOf(fresh);
+        excessBytes = watch.bufferedBytes() + bytes > READ_AHEAD_BYTES ? bytes : 0;
+        if (excessBytes == 0 || wasDemanded || watch.awaitsChanges()) {
             changes.addAll(fresh);
-            bufferedBytes = bytes;
+            charge(bytes);
             moveTo(reached);
         }
         watch.advance();
@@ -354,5 +376,8 @@ final class WatchedRange {
                 && ByteString.unsignedLexicographicalComparator()
                                 .compare(change.getEntry().getKey(), from)
                         >= 0);
+        if (changes.stream().allMatch(change -> change.getEntry().getModRevision() > at)) {
+            position = Math.max(position, at);
+        }
     }
 }

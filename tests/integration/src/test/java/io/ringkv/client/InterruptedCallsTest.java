@@ -13,14 +13,17 @@ import io.ringkv.common.Await;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.ring.Token;
 import io.ringkv.rpc.Change;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.ChangesResult;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.Request;
+import io.ringkv.rpc.ScanResult;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Watches and shared locks that their caller or their shard gives up. One fake server has scripted replies. */
+/** Watches, leases and shared locks that their caller or their shard gives up. One fake server has scripted replies. */
 final class InterruptedCallsTest {
     private static final Bytes KEY = Bytes.utf8("key");
     private static final Duration PATIENT = Duration.ofSeconds(30);
@@ -47,6 +50,9 @@ final class InterruptedCallsTest {
     /** The revision in the last page of changes. */
     private volatile long served;
 
+    private volatile List<Reaction> scans = List.of();
+    private final AtomicInteger scanCount = new AtomicInteger();
+
     @BeforeEach
     void start() {
         fake.server(1).script(request -> switch (request.getType()) {
@@ -54,6 +60,7 @@ final class InterruptedCallsTest {
                 Reaction.answer(Reply.newBuilder().setRevision(revision));
             case OPERATION_TYPE_TXN -> Reaction.answer(Reply.newBuilder().setCode(ErrorCode.ABANDONED.number()));
             case OPERATION_TYPE_CHANGES -> changes(request);
+            case OPERATION_TYPE_SCAN_AT -> scans.get(scanCount.getAndIncrement());
             default -> Reaction.SERVE;
         });
         client.put(KEY, KEY, WRITE).join();
@@ -124,6 +131,82 @@ final class InterruptedCallsTest {
 
             assertThat(revisionOf(events.next())).isEqualTo(6);
         }
+    }
+
+    @Test
+    void theFirstCursorOfAListingThatOutlastsTheHistoryIsAfterItsLastPage() {
+        ScanResult first = ScanResult.newBuilder()
+                .addEntries(Entry.newBuilder().setKey(Operations.view(KEY)).setModRevision(5))
+                .setMore(true)
+                .setNextStart(ByteString.copyFromUtf8("key2"))
+                .build();
+        scans = List.of(
+                Reaction.answer(Reply.newBuilder().setBody(first.toByteString())),
+                goneBelow(6),
+                Reaction.answer(Reply.newBuilder()));
+        try (Watch watch = list()) {
+            assertThat(nextEvents(watch).events()).singleElement().isInstanceOf(WatchEvent.Listed.class);
+            revision = 6;
+            Await.until("a buffered change", () -> watch.bufferedBytes() > 0);
+
+            WatchBatch synced = nextEvents(watch);
+            assertThat(synced.events()).hasExactlyElementsOfTypes(WatchEvent.Synced.class, WatchEvent.Put.class);
+            assertThat(synced.cursor().orElseThrow().revisions().values()).containsExactly(6L);
+            assertThat(watch.bufferedBytes()).isZero();
+        }
+    }
+
+    @Test
+    void aFullWatchReadsAheadAgainWhenItsListingHasReplacedTheBuffer() {
+        ScanResult page = ScanResult.newBuilder()
+                .addEntries(Entry.newBuilder().setKey(Operations.view(KEY)))
+                .setMore(true)
+                .setNextStart(ByteString.copyFromUtf8("key2"))
+                .build();
+        scans = List.of(goneBelow(6), Reaction.answer(Reply.newBuilder().setBody(page.toByteString())));
+        try (Watch watch = list()) {
+            revision = 1_500;
+            Await.until("buffered changes", () -> watch.bufferedBytes() > 0);
+            long buffered = watch.bufferedBytes();
+            revision = 2_500;
+            Await.until("a page that does not fit", () -> served == 2_500);
+            nextEvents(watch);
+
+            Await.until("only the second page", () -> watch.bufferedBytes() > 0 && watch.bufferedBytes() < buffered);
+        }
+    }
+
+    private Watch list() {
+        return client.watch(WatchRequest.prefix(KEY).withListing().withTimeout(PATIENT))
+                .join();
+    }
+
+    private static Reaction goneBelow(long oldest) {
+        return Reaction.answer(
+                Reply.newBuilder().setCode(ErrorCode.HISTORY_GONE.number()).setRevision(oldest));
+    }
+
+    private static WatchBatch nextEvents(Watch watch) {
+        WatchBatch batch = watch.next().join();
+        return batch.events().isEmpty() ? nextEvents(watch) : batch;
+    }
+
+    @Test
+    void aSecondRenewalStartsBeforeAnUnansweredOneTimesOut() {
+        Duration ttl = Duration.ofSeconds(9);
+        AtomicInteger renewals = new AtomicInteger();
+        fake.server(1)
+                .script(request ->
+                        renewals.incrementAndGet() == 1 ? Reaction.FORGET : Reaction.answer(Reply.newBuilder()));
+        long startedNanos = calls.nanos();
+        Lease lease = Lease.start(
+                calls, client.leases(), new LeaseId(new Token(1), 1), ttl, startedNanos - ttl.toNanos() / 3);
+
+        Await.until("a renewal", () -> lease.remaining().toSeconds() >= 7);
+        Duration sentAfter = Duration.ofNanos(calls.nanos() - startedNanos)
+                .plus(lease.remaining())
+                .minus(ttl);
+        assertThat(sentAfter).isLessThan(ttl.dividedBy(3));
     }
 
     @Test

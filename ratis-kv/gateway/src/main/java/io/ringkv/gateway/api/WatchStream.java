@@ -45,6 +45,10 @@ final class WatchStream implements BodyStream {
     private boolean owesListing;
     private boolean owesSynced;
     private boolean hasCursor;
+
+    /** Whether the current batch completes a listing. A watch can resume only after all changes of that batch. */
+    private boolean endsListing;
+
     private boolean ended;
     private int idleBatches;
     private long heldBytes;
@@ -73,7 +77,10 @@ final class WatchStream implements BodyStream {
         if (hasUnsent()) {
             return CompletableFuture.completedFuture(encode(new ByteArrayOutputStream()));
         }
-        memory.need(FETCH_BYTES);
+        // Sending buffered changes frees memory, so it must not wait for memory.
+        if (watch.bufferedBytes() == 0 || (lists && owesSynced)) {
+            memory.need(FETCH_BYTES);
+        }
         return watch.next().handle((batch, failure) -> {
             if (failure != null) {
                 return fail(failure);
@@ -111,6 +118,7 @@ final class WatchStream implements BodyStream {
                 gone = lost;
             }
         }
+        endsListing = lists && owesSynced;
         hasCursor = batch.cursor().isPresent();
         batch.cursor().ifPresent(cursor -> position.add(changes, cursor));
         idleBatches = hasUnsent() ? 0 : idleBatches + 1;
@@ -133,10 +141,10 @@ final class WatchStream implements BodyStream {
                 write(out, "listed", null, JsonApi.describe(listed.removeFirst(), true, new LinkedHashMap<>()));
             } else if (owesSynced && hasCursor) {
                 owesSynced = false;
-                write(out, "synced", position.id(), Map.of());
+                write(out, "synced", id(), Map.of());
             } else if (position.hasChanges()) {
                 Map<String, Object> change = JsonHistory.describe(position.take());
-                write(out, String.valueOf(change.get("type")), position.id(), change);
+                write(out, String.valueOf(change.get("type")), id(), change);
             } else if (gone != null) {
                 // An empty id makes a client that reconnects by itself list again. Without a list, that would hide the
                 // gap.
@@ -147,6 +155,10 @@ final class WatchStream implements BodyStream {
         }
         heldBytes = hasUnsent() ? heldBytes : 0;
         return out.toByteArray();
+    }
+
+    private @Nullable String id() {
+        return endsListing && position.hasChanges() ? null : position.id();
     }
 
     /** JSON escapes line ends, so the data has one line. */
@@ -164,7 +176,7 @@ final class WatchStream implements BodyStream {
 
     @Override
     public long heldBytes() {
-        return heldBytes;
+        return heldBytes + watch.bufferedBytes();
     }
 
     @Override

@@ -257,6 +257,8 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void tick() {
+        // A watch reads ahead even while nothing happens on its connection.
+        chargeInput();
         writeSeconds = unwrittenBytes > 0 ? writeSeconds + 1 : 0;
         memorySeconds = awaitsMemory || pipeline.isStalled() ? memorySeconds + 1 : 0;
         inputSeconds += awaitsInput ? 1 : 0;
