@@ -187,7 +187,9 @@ final class Job implements AutoCloseable {
             }
             if (elapsed.compareTo(killAfter) >= 0
                     || (wasAlive && lease.remaining().compareTo(KILL_MARGIN) <= 0)) {
-                left.forEach(ProcessHandle::destroyForcibly);
+                // The parent reaps the command and then exits, unless it is suspended.
+                left.stream().filter(process -> !processes.isParent(process)).forEach(ProcessHandle::destroyForcibly);
+                watchdog.send("CONT", left);
             }
             pause(POLL_MILLIS);
             left = survivors();
