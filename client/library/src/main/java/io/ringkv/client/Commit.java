@@ -6,6 +6,7 @@ import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRequest.Target;
 import io.ringkv.client.operation.Reservation;
 import io.ringkv.client.operation.ShardCalls;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
@@ -46,7 +47,9 @@ final class Commit {
     /** The reserved sequence number holds back the home's session meanwhile, so this is shorter than a request. */
     private static final Duration STEP_TIMEOUT = Duration.ofSeconds(2);
 
-    /** A step may take longer by the time in which a link of 128 kbit/s carries the transaction. */
+    private static final long SMALL_BYTES = 8 << 10;
+
+    /** A link of 128 kbit/s. */
     private static final long SLOW_BYTES_PER_MILLI = 16;
 
     /**
@@ -163,8 +166,8 @@ final class Commit {
         return calls.core()
                 .reservations()
                 .awaitChildren(others.stream().map(piece -> piece.shard).toList(), calls, stepTimeout())
-                .thenCompose(
-                        born -> calls.core().reservations().reserve(home.shard, claim.id() != 0, calls, stepTimeout()))
+                .thenCompose(born ->
+                        calls.core().reservations().reserve(home.shard, claim.isRequested(), calls, stepTimeout()))
                 .thenCompose(reserved -> {
                     reservation = reserved;
                     return Calls.all(others.stream()
@@ -255,7 +258,7 @@ final class Commit {
             return answered(home, reply);
         }
         if (Calls.codeOf(failure).effect() != Effect.NOT_APPLIED) {
-            throw new CompletionException(Calls.cause(failure));
+            throw new CompletionException(Futures.cause(failure));
         }
         return refused(home, failure);
     }
@@ -271,7 +274,7 @@ final class Commit {
     }
 
     private static Outcome refused(Piece piece, Throwable failure) {
-        RingKvException reason = Calls.cause(failure) instanceof RingKvException known
+        RingKvException reason = Futures.cause(failure) instanceof RingKvException known
                 ? known
                 : new RingKvException(ErrorCode.INTERNAL, "The commit hit an unexpected error", failure);
         if (reason.code() == ErrorCode.BATCH_SPANS_SHARDS) {
@@ -281,8 +284,8 @@ final class Commit {
         return new Outcome(piece.shard, 0, reason, 0);
     }
 
+    /** A transaction that is large enough to be slow on the wire has its whole timeout for each step. */
     private Duration stepTimeout() {
-        Duration step = STEP_TIMEOUT.plusMillis(transferMillis(bytes));
-        return timeout.compareTo(step) < 0 ? timeout : step;
+        return timeout.compareTo(STEP_TIMEOUT) < 0 || bytes > SMALL_BYTES ? timeout : STEP_TIMEOUT;
     }
 }

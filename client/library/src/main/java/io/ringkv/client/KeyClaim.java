@@ -29,11 +29,17 @@ final class KeyClaim {
     private final Set<ShardId> shards = ConcurrentHashMap.newKeySet();
     private volatile long id;
 
-    KeyClaim(Calls calls) {
+    /** @param isRetried whether the client itself repeats the transaction after a conflict */
+    KeyClaim(Calls calls, boolean isRetried) {
+        this.id = isRetried ? OperationRequest.UNCLAIMED : 0;
         this.calls = calls;
     }
 
-    /** The id for the attempt's requests; 0 while it has claimed nothing. */
+    boolean isRequested() {
+        return id > OperationRequest.UNCLAIMED;
+    }
+
+    /** The id for the attempt's requests. */
     long id() {
         return id;
     }

@@ -76,7 +76,7 @@ public final class Transaction {
 
     /** A transaction that its caller may abandon, and that therefore claims nothing. */
     Transaction(Calls calls, Duration timeout) {
-        this(calls, timeout, new KeyClaim(calls), false);
+        this(calls, timeout, new KeyClaim(calls, false), false);
     }
 
     /** @param claimsHotKey whether a first read of a key that is known to be contended waits for its turn */
@@ -389,7 +389,7 @@ public final class Transaction {
     private synchronized CompletableFuture<Boolean> claimIfHot(List<Bytes> keys) {
         Bytes key = keys.get(0);
         if (!claimsHotKey
-                || claim.id() != 0
+                || claim.isRequested()
                 || replies > 0
                 || keys.size() > 1
                 || !calls.core().hotKeys().contains(key, calls.nanos())) {

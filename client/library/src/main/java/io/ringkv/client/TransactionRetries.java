@@ -1,5 +1,6 @@
 package io.ringkv.client;
 
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
@@ -54,7 +55,7 @@ final class TransactionRetries {
         }
         calls.core().checkOpen();
         this.calls = calls;
-        this.claim = new KeyClaim(calls);
+        this.claim = new KeyClaim(calls, true);
         this.timeout = options.timeout();
         this.startedNanos = calls.nanos();
     }
@@ -69,7 +70,7 @@ final class TransactionRetries {
                         : retriesAfter(transaction, ended.failure)
                                 .thenCompose(again -> again
                                         ? run(function)
-                                        : CompletableFuture.failedFuture(Calls.cause(ended.failure))));
+                                        : CompletableFuture.failedFuture(Futures.cause(ended.failure))));
     }
 
     <T extends @Nullable Object> T runBlocking(Function<BlockingTransaction, T> function) {
@@ -172,7 +173,7 @@ final class TransactionRetries {
             usedKeys.keySet().retainAll(keys.keySet());
         }
         keys.forEach((key, written) -> usedKeys.merge(key, written, Boolean::logicalOr));
-        claim = new KeyClaim(calls);
+        claim = new KeyClaim(calls, true);
         // A claim rules out most conflicts. The others come from outages, splits and older servers, and need time to
         // pass.
         boolean pauses = attempts > UNLOGGED_ATTEMPTS || failure.code() != ErrorCode.TXN_CONFLICT;

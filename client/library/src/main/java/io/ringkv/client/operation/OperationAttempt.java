@@ -123,7 +123,8 @@ final class OperationAttempt extends Attempt {
     }
 
     private void addRead(Request.Builder request) {
-        Consistency consistency = operation.request.consistency();
+        Consistency consistency =
+                operation.metLock ? Consistency.CONSISTENCY_LINEARIZABLE : operation.request.consistency();
         request.setType(operation.request.type())
                 .setBody(operation.request.body())
                 .setConsistency(consistency);

@@ -32,6 +32,9 @@ public record OperationRequest(
         long claim,
         long holdMillis) {
 
+    /** The claim id of an attempt that has no claim, but whose successor would. The ids of claims are higher. */
+    public static final long UNCLAIMED = 1;
+
     /** No component may be null. */
     public OperationRequest {
         Objects.requireNonNull(type, "type");

@@ -75,6 +75,9 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     boolean doubtful;
     boolean resolving;
 
+    /** Whether a lock has refused it. Only the leader can give a read its turn then. */
+    boolean metLock;
+
     /** Whether the sequence number was reserved for a transaction, which the shards may have abandoned. */
     boolean reserved;
 
@@ -165,6 +168,7 @@ public abstract class PendingOperation extends TimerWheel.Entry {
     /** Records the error to report if no later attempt succeeds. */
     void noteOutcome(AttemptOutcome outcome, @Nullable Reply reply) {
         lastCode = outcome.code();
+        metLock |= lastCode == ErrorCode.LOCKED;
         lastRetryAfterMillis = outcome.retryAfterMillis();
         if (reply != null) {
             lastMessage = reply.getMessage();

@@ -31,7 +31,7 @@ final class ReplicaChoice {
         boolean redirected = operation.where == Where.BELIEVED && operation.redirects > 0;
         List<ServerId> tried = operation.where == Where.BELIEVED ? List.of() : operation.tried;
         List<ServerId> leftOut = redirected ? tried : withDownServers(tried, route);
-        return operation.request.needsLeader()
+        return operation.request.needsLeader() || operation.metLock
                 ? route.chooseLeader(transport::isUsable, leftOut)
                 : route.chooseAny(transport::isUsable, leftOut);
     }

@@ -50,7 +50,8 @@ final class SequenceAllocator {
         if (!operation.request.isWrite()) {
             return true;
         }
-        ShardSession<PendingOperation> session = sessionOf(route, operation.request.claim() != 0);
+        ShardSession<PendingOperation> session =
+                sessionOf(route, operation.request.claim() > OperationRequest.UNCLAIMED);
         ShardSession<PendingOperation> former = operation.session;
         if (former != null && (former == session || operation.doubtful || operation.reserved)) {
             return true;

@@ -11,6 +11,7 @@ import io.ringkv.client.connection.Connector;
 import io.ringkv.client.connection.ServerLinks;
 import io.ringkv.client.connection.StreamSettings;
 import io.ringkv.client.operation.HotKeys;
+import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.OperationRunner;
 import io.ringkv.client.operation.PendingOperation;
 import io.ringkv.client.operation.Reservations;
@@ -71,7 +72,7 @@ public final class ClientCore {
         this.router = new ShardRouter();
         this.closed = new AtomicBoolean();
         this.caller = null;
-        this.claims = new AtomicLong();
+        this.claims = new AtomicLong(OperationRequest.UNCLAIMED);
         this.hotKeys = new HotKeys();
         this.ownsLoops = options.eventLoops().isEmpty();
         this.closesSessions = !options.oneShot();

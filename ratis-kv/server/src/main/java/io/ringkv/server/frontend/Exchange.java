@@ -69,6 +69,11 @@ public final class Exchange {
         return arrivedNanos + request.budgetMillisOrDefault() * 1_000_000;
     }
 
+    /** When a request stops waiting for its keys. That is before its deadline, so that the client learns the cause. */
+    public long giveUpNanos() {
+        return deadlineNanos() - (deadlineNanos() - arrivedNanos) / 10;
+    }
+
     /** A read may wait for a revision or for a slow client, and must not outlive its right. */
     void readAllowed(OperationBody body, Rights allowing) {
         read = body;
@@ -104,7 +109,12 @@ public final class Exchange {
         Map<ByteString, LockMode> keys = new HashMap<>();
         keys.put(ByteString.copyFrom(InternalKey.userKey(lock.dataKey())), LockMode.READ);
         body.keys().forEach(key -> keys.put(ByteString.copyFrom(key), LockMode.READ));
-        place = locks.join(keys, request.heldBytes(), () -> !sink.isAlive() || !sink.hasRoom());
+        place = locks.join(keys, sink, request.heldBytes(), () -> !sink.isAlive() || !sink.hasRoom());
+    }
+
+    /** Whether the read has a place in the lock queue. */
+    public boolean isQueued() {
+        return place != null;
     }
 
     /** The rights with which a read was admitted. */

@@ -224,7 +224,7 @@ final class RequestDispatcher {
                 request.frame,
                 request.bodyOffset,
                 request.bodyLength);
-        new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), context).start(leases);
+        new WriteRequest(exchange, operation, body, batchers.of(replica), meta.level(), leases, context).start();
         return null;
     }
 

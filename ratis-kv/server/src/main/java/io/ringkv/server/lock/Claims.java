@@ -13,11 +13,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The claims on one shard. A claim is a place in the {@link LockQueue} that a transaction keeps while it reads and commits.
- * Clients of release 0.2 cannot ask for one, so the leader makes a claim for a transaction of theirs that keeps losing. Thread-safe.
+ * A transaction of release 0.2, or one that its caller repeats by hand, cannot ask for one, so the leader makes a claim
+ * for it if it keeps losing. Thread-safe.
  */
 public final class Claims {
-    /** A transaction counts as starving when it has met conflicts for this long, with no longer gap between them. */
+    /** A transaction counts as starving when it has met conflicts for this long, with no gap of {@link #GAP_NANOS}. */
     private static final long STARVING_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
+
+    private static final long GAP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** Two attempts of a client of release 0.2, which pauses up to 200 ms before each. */
     private static final long UNASKED_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -57,7 +60,7 @@ public final class Claims {
             BooleanSupplier isAlive) {
         AtomicLong endNanos = new AtomicLong(deadlineNanos);
         BooleanSupplier hasEnded = () -> !isAlive.getAsBoolean() || endNanos.get() - clock.nanos() <= 0;
-        LockQueue.Place place = queue.join(keys, bytes, hasEnded);
+        LockQueue.Place place = queue.join(keys, id.client, bytes, hasEnded);
         place.onTurn(granted -> endNanos.set(clock.nanos() + holdNanos));
         leave(claims.put(id, place));
         return place;
@@ -79,8 +82,12 @@ public final class Claims {
         return rest;
     }
 
-    public void release(Id id) {
+    /** Forgets the conflicts of a transaction that has been decided. */
+    public void decided(Id id) {
         losers.remove(id);
+    }
+
+    public void release(Id id) {
         leave(claims.remove(id));
     }
 
@@ -120,6 +127,6 @@ public final class Claims {
     void sweep() {
         long now = clock.nanos();
         claims.values().removeIf(LockQueue.Place::hasLeft);
-        losers.values().removeIf(conflicts -> now - conflicts.lastNanos > STARVING_NANOS);
+        losers.values().removeIf(conflicts -> now - conflicts.lastNanos > GAP_NANOS);
     }
 }

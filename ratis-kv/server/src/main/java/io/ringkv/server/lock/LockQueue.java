@@ -32,13 +32,12 @@ import org.jspecify.annotations.Nullable;
  * Nothing that conflicts with it is then in flight, or proposed before it leaves.
  */
 public final class LockQueue {
-    /** Well below a stream's credit, so that waiting requests cannot hold back the commit that they wait for. */
-    private static final long WAITING_BYTES_MAX = 2 << 20;
 
     private static final int BYTES_PER_KEY = 64;
 
     private final ShardReplica replica;
     private final ShardReader reader;
+    private final QueueBudget budget;
     private final KeyQueues<Place> queues = new KeyQueues<>();
     private final AtomicInteger counted = new AtomicInteger();
 
@@ -51,20 +50,23 @@ public final class LockQueue {
     private final Claims claims;
     private final Map<TxnId, BooleanSupplier> coordinators = new ConcurrentHashMap<>();
     private volatile boolean contended;
-    private long waitingBytes;
+
     private boolean listening;
     private boolean closed;
 
     /** A request's place in the queue. */
     public final class Place {
         private final Map<ByteString, LockMode> keys;
+        private final @Nullable Object stream;
         private final long bytes;
         private final BooleanSupplier isAbandoned;
         private final CompletableFuture<Boolean> turn = new CompletableFuture<>();
         private volatile boolean hasLeft;
 
-        private Place(Map<ByteString, LockMode> keys, long bytes, BooleanSupplier isAbandoned) {
+        private Place(
+                Map<ByteString, LockMode> keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
             this.keys = keys;
+            this.stream = stream;
             this.bytes = bytes;
             this.isAbandoned = isAbandoned;
         }
@@ -97,7 +99,9 @@ public final class LockQueue {
                 hasLeft = true;
                 waiters.remove(this);
                 first.remove(this);
-                waitingBytes -= bytes;
+                if (stream != null) {
+                    budget.release(stream, bytes);
+                }
                 contended = !waiters.isEmpty();
                 admitted = queues.remove(this, keys);
                 first.addAll(admitted);
@@ -109,7 +113,8 @@ public final class LockQueue {
         }
     }
 
-    LockQueue(ShardReplica replica, NanoClock clock) {
+    LockQueue(ShardReplica replica, QueueBudget budget, NanoClock clock) {
+        this.budget = budget;
         this.claims = new Claims(this, clock);
         this.replica = replica;
         this.reader = replica.reader();
@@ -144,7 +149,7 @@ public final class LockQueue {
         if (!queues.isFree(keys)) {
             return null;
         }
-        Place place = new Place(keys, 0, () -> false);
+        Place place = new Place(keys, null, 0, () -> false);
         queues.add(place, keys);
         return place;
     }
@@ -152,20 +157,22 @@ public final class LockQueue {
     /**
      * Queues a request. If the queue is full, the request loses its place at once.
      *
-     * @param bytes the memory of the request; 0 for the leader's own work, which always gets a place
+     * @param stream where the request came from; null for the leader's own work, which always gets a place
+     * @param bytes the memory of the request
      * @param isAbandoned polled until the place is left; true takes the place away
      */
-    public Place join(Map<ByteString, LockMode> keys, long bytes, BooleanSupplier isAbandoned) {
-        Place place = new Place(keys, bytes + (long) BYTES_PER_KEY * keys.size(), isAbandoned);
+    public Place join(
+            Map<ByteString, LockMode> keys, @Nullable Object stream, long bytes, BooleanSupplier isAbandoned) {
+        Place place = new Place(keys, stream, bytes + (long) BYTES_PER_KEY * keys.size(), isAbandoned);
         synchronized (this) {
-            if (closed || (bytes > 0 && waitingBytes > WAITING_BYTES_MAX)) {
+            if (closed || (stream != null && !budget.take(stream, place.bytes))) {
                 place.hasLeft = true;
                 place.turn.complete(false);
                 return place;
             }
             contended = true;
             waiters.add(place);
-            waitingBytes += place.bytes;
+
             if (queues.add(place, keys)) {
                 first.add(place);
             }

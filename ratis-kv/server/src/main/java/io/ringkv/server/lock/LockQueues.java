@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The lock queues of a server's replicas. Thread-safe; {@link #sweep} must be called every few hundred milliseconds. */
 public final class LockQueues {
     private final NanoClock clock;
+    private final QueueBudget budget = new QueueBudget();
 
     private final Map<GroupId, LockQueue> queues = new ConcurrentHashMap<>();
 
@@ -19,7 +20,9 @@ public final class LockQueues {
     public LockQueue of(ShardReplica replica) {
 
         LockQueue known = queues.get(replica.group());
-        return known != null ? known : queues.computeIfAbsent(replica.group(), first -> new LockQueue(replica, clock));
+        return known != null
+                ? known
+                : queues.computeIfAbsent(replica.group(), first -> new LockQueue(replica, budget, clock));
     }
 
     /** Ends the waits of abandoned requests, and drops the queues of closed replicas. */

@@ -123,7 +123,11 @@ final class ExpiryUpkeep {
                 each -> keys.put(ByteString.copyFrom(InternalKey.userKey(each.key.toByteArray())), LockMode.WRITE));
         ShardReplica replica = shard.replica();
         LockQueue.Place place = shard.locks()
-                .join(keys, 0, () -> !replica.serving() || replica.shardTimeMillis() - shard.now() > LOCK_WAIT_MILLIS);
+                .join(
+                        keys,
+                        null,
+                        0,
+                        () -> !replica.serving() || replica.shardTimeMillis() - shard.now() > LOCK_WAIT_MILLIS);
         CompletableFuture<Boolean> turn = new CompletableFuture<>();
         place.onTurn(turn::complete);
         var unused = turn.thenComposeAsync(granted -> propose(shard, added), thread)

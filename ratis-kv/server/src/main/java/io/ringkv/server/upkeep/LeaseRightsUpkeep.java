@@ -2,7 +2,6 @@ package io.ringkv.server.upkeep;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.auth.rules.Policy;
-import io.ringkv.auth.rules.Rights;
 import io.ringkv.client.operation.OperationRequest;
 import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.limit.Limits;
@@ -21,7 +20,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forbids the renewal of a lease whose user may not write one of its keys on this shard. The lease keeps its remaining time, in
+ * Forbids the renewal of a lease whose user has lost the right to write one of its keys on this shard. The lease keeps its remaining time, in
  * which the holder of a lock learns of the loss and stops before a successor starts. Runs on the upkeep thread.
  */
 final class LeaseRightsUpkeep {
@@ -29,13 +28,13 @@ final class LeaseRightsUpkeep {
     private static final long SECOND_SWEEP_MILLIS = Limits.DEFAULT_REQUEST_TIMEOUT_MILLIS;
 
     private final Supplier<ShardCalls> calls;
-    private final Supplier<Policy> policies;
+    private final RecentPolicies policies;
     private final Executor thread;
     private final AttachmentSweep sweep = new AttachmentSweep();
     private long rulesVersion;
     private long secondSweepAt = Long.MAX_VALUE;
 
-    LeaseRightsUpkeep(Supplier<ShardCalls> calls, Supplier<Policy> policies, Executor thread) {
+    LeaseRightsUpkeep(Supplier<ShardCalls> calls, RecentPolicies policies, Executor thread) {
         this.calls = calls;
         this.policies = policies;
         this.thread = thread;
@@ -43,7 +42,7 @@ final class LeaseRightsUpkeep {
 
     @Nullable
     CompletableFuture<Boolean> enforce(LedShard shard) {
-        Policy policy = policies.get();
+        Policy policy = policies.refresh();
         if (!policy.rules().getEnabled() || shard.meta().level() < Opcode.FORBID_RENEWAL.firstLevel()) {
             return null;
         }
@@ -58,7 +57,7 @@ final class LeaseRightsUpkeep {
             return null;
         }
         return CompletableFuture.allOf(page.stream()
-                        .filter(entry -> isForbidden(entry, policy))
+                        .filter(this::hasLostRight)
                         .map(ExpiryIndex::leaseOf)
                         .distinct()
                         .map(this::forbid)
@@ -73,11 +72,10 @@ final class LeaseRightsUpkeep {
                         thread);
     }
 
-    /** Only an administrator can renew a lease whose user was deleted. */
-    private static boolean isForbidden(byte[] entry, Policy policy) {
-        Rights rights = policy.rightsOfTag(Ownership.tagOf(ExpiryIndex.leaseOf(entry)));
-        byte[] key = InternalKey.userKey(ExpiryIndex.targetOf(entry).toByteArray());
-        return rights != null && !rights.mayWrite(key, 0, key.length);
+    private boolean hasLostRight(byte[] entry) {
+        return policies.hasLostWrite(
+                Ownership.tagOf(ExpiryIndex.leaseOf(entry)),
+                InternalKey.userKey(ExpiryIndex.targetOf(entry).toByteArray()));
     }
 
     private CompletableFuture<Reply> forbid(ByteString lease) {

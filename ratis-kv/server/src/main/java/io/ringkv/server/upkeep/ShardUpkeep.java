@@ -85,7 +85,7 @@ public final class ShardUpkeep implements AutoCloseable {
     private final ShardMapSource maps;
     private final Supplier<ShardCalls> calls;
     private final LockQueues locks;
-    private final Supplier<Policy> policies;
+    private final RecentPolicies policies;
     private final Map<ShardReplica, Leadership> leaderships = new HashMap<>();
 
     /**
@@ -107,11 +107,12 @@ public final class ShardUpkeep implements AutoCloseable {
         this.maps = maps;
         this.calls = calls;
         this.locks = locks;
-        this.policies = policies;
+        this.policies = new RecentPolicies(policies);
         Threads.repeat(thread, this::tick, TICK_MILLIS);
     }
 
     private void tick() {
+        policies.refresh();
         leaderships.values().removeIf(Leadership::hasEnded);
         host.replicas().stream()
                 .filter(ShardReplica::serving)

@@ -6,6 +6,7 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.DistributedLock;
 import io.ringkv.client.LockOptions;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.WriteOptions;
 import io.ringkv.common.Await;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.ChangeRequest;
@@ -26,6 +27,15 @@ class RevokedLockIT {
                 RingKvClient other = cluster.newClient(cluster.addUser("other", "job/"))) {
             DistributedLock lost = worker.lock(name, options).join();
             DistributedLock kept = other.lock(Bytes.utf8("job/other"), options.withTtl(Duration.ofHours(1)))
+                    .join();
+
+            // Its user never had the right to this key, and so loses none.
+            cluster.client()
+                    .put(
+                            "foreign",
+                            "v",
+                            new WriteOptions(Await.DEADLINE)
+                                    .withLease(kept.lease().id()))
                     .join();
 
             cluster.client()

@@ -3,7 +3,6 @@ package io.ringkv.testing.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.ringkv.client.Batch;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DistributedLock;
@@ -19,13 +18,7 @@ import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
 import io.ringkv.client.Transaction;
 import io.ringkv.client.WriteOptions;
-import io.ringkv.client.operation.OperationRequest;
-import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.Await;
-import io.ringkv.rpc.OperationType;
-import io.ringkv.rpc.TxnCheck;
-import io.ringkv.rpc.TxnOp;
-import io.ringkv.rpc.TxnWrite;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
 import java.time.Duration;
@@ -124,34 +117,16 @@ class ContentionIT {
     }
 
     @Test
-    void aClientThatCannotClaimCommitsOnAHotKey() {
+    void aTransactionThatCannotClaimCommitsOnAHotKey() {
         Bytes key = Bytes.utf8("mixed");
         try (BusyCallers others = new BusyCallers(16, () -> inFewAttempts(busy, tx -> tx.increment(key, 1)))) {
-            // Release 0.2 sends the same two requests.
+            // Release 0.2 commits in the same way.
             Await.until("a commit", () -> {
-                long revision =
-                        client.get(key, READ).join().entry().orElseThrow().modRevision();
-                TxnOp txn = TxnOp.newBuilder()
-                        .addChecks(TxnCheck.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("mixed"))
-                                .setModRevision(revision))
-                        .addWrites(TxnWrite.newBuilder()
-                                .setItem(Batch.builder()
-                                        .increment(key, 1_000_000)
-                                        .build()
-                                        .toOperation()
-                                        .getItems(0)))
-                        .build();
-                return ShardCalls.of(client)
-                                .call(
-                                        OperationType.OPERATION_TYPE_TXN,
-                                        txn,
-                                        OperationRequest.Target.key(
-                                                client.locate(key).join().token()),
-                                        Await.DEADLINE)
-                                .join()
-                                .getCode()
-                        == 0;
+                Transaction tx = client.begin(Await.DEADLINE);
+                return tx.increment(key, 1_000_000)
+                        .thenCompose(sum -> tx.commit())
+                        .handle((done, conflict) -> conflict == null)
+                        .join();
             });
             others.close();
             assertThat(client.increment(key, 0, PATIENT).join().value()).isEqualTo(1_000_000 + others.completed());

@@ -91,6 +91,10 @@ final class ParkedReads {
     /** Takes over a read that should wait for a later entry instead of getting this answer; false if it should not. */
     boolean park(ReadRequest read, EncodedReply answer) {
         if (answer.code() != ErrorCode.OK) {
+            if (read.exchange().isQueued()) {
+                // An answer would cost the read its place.
+                read.waitsUntilNanos = read.exchange().giveUpNanos();
+            }
             return answer.code() == ErrorCode.LOCKED
                     && mayWait(read, WAIT_MILLIS_MAX)
                     && waitersOf(read).addBlocked(read);

@@ -244,7 +244,9 @@ public final class ReadExecutor {
                     ? answer
                     : answer.withStaleness(millisSince(freshAt.getAsLong()));
         } catch (KeyLockedException e) {
-            exchange.metLock(context.locks().of(read.replica()), e.lock());
+            if (read.replica().serving()) {
+                exchange.metLock(context.locks().of(read.replica()), e.lock());
+            }
             read.awaitedLock = e.lock();
             return EncodedReply.of(
                     Refusal.of(ErrorCode.LOCKED, "A transaction that is committing has locked a key of the read"));

@@ -107,6 +107,7 @@ final class ReadRequest implements ReadBarrier.Waiter, ReadQueue.Read {
     boolean hasWaitedEnough(long nowNanos) {
         return (waitsUntilNanos != null && waitsUntilNanos - nowNanos <= 0)
                 || !exchange.sink().isOpen()
+                || (exchange.isQueued() && !replica.serving())
                 || ((watch() != null || place != null) && !replica.serving());
     }
 

@@ -53,6 +53,7 @@ public final class WriteRequest {
     private final int level;
     private final FrontendContext context;
     private final LockQueue locks;
+    private final LeaseCheck leases;
 
     /** @param level the shard's feature level */
     public WriteRequest(
@@ -61,7 +62,9 @@ public final class WriteRequest {
             OperationBody body,
             ShardBatcher batcher,
             int level,
+            LeaseCheck leases,
             FrontendContext context) {
+        this.leases = leases;
         this.exchange = exchange;
         this.operation = operation;
         this.body = body;
@@ -72,29 +75,35 @@ public final class WriteRequest {
     }
 
     /** Takes over the write: it will be answered. */
-    public void start(LeaseCheck leases) {
+    public void start() {
         if (!RequestKeys.usesKeys(operation.type())) {
             batcher.offer(new Proposal(operation, () -> {}));
             return;
         }
+        checkLeases(this::propose, () -> {});
+    }
+
+    private void checkLeases(Runnable ifValid, Runnable ifRefused) {
         MessageBody parsed = body.parsed();
         CompletableFuture<ErrorCode> checked = parsed == null || level < Opcode.REJECT.firstLevel()
                 ? null
                 : leases.start(parsed, batcher.replica().reader());
         if (checked == null) {
-            propose();
+            ifValid.run();
             return;
         }
         var unused = checked.whenComplete((code, failure) -> {
             if (failure != null) {
+                ifRefused.run();
                 refuseNow(Refusal.of(
                         ErrorCode.UNAVAILABLE,
                         "The server cannot check the lease of the write: "
                                 + Futures.cause(failure).getMessage()));
             } else if (code != ErrorCode.OK) {
+                ifRefused.run();
                 reject(code);
             } else {
-                propose();
+                ifValid.run();
             }
         });
     }
@@ -105,7 +114,8 @@ public final class WriteRequest {
             return;
         }
         Map<ByteString, LockMode> keys = RequestKeys.of(body, operation.type() == Opcode.PREPARE);
-        LockQueue.Place place = locks.tryPass(mayWait() ? keys : locks.claims().uncovered(claim(), keys));
+        LockQueue.Place place =
+                locks.tryPass(!isCommit() ? keys : locks.claims().uncovered(claim(), keys));
         if (place != null) {
             batcher.offer(new Proposal(operation, place::leave));
         } else if (mayWait()) {
@@ -115,25 +125,30 @@ public final class WriteRequest {
         }
     }
 
-    /** A request that holds locks or claims never waits, so no wait is part of a cycle. */
+    /** A request that may hold locks never waits, so no wait is part of a cycle. */
     private boolean mayWait() {
-        return !(operation.type() == Opcode.TXN && exchange.request().claim != 0)
-                && !RequestKeys.isOptimistic(operation.type(), body);
+        return !RequestKeys.isOptimistic(operation.type(), body);
+    }
+
+    /** Whether it is the TXN or PREPARE of a transaction that may have a claim. */
+    private boolean isCommit() {
+        return !mayWait() || (operation.type() == Opcode.TXN && !cannotClaim());
     }
 
     private void awaitTurn() {
-        // Answering before the deadline tells the client the cause.
-        long now = context.clock().nanos();
-        long until = now + (exchange.deadlineNanos() - now) / 10 * 9;
+        // Otherwise the write could wait for its own claim.
+        locks.claims().release(exchange.claim());
         LockQueue.Place place = locks.join(
                 RequestKeys.of(body, false),
+                exchange.sink(),
                 exchange.request().heldBytes(),
-                () -> until - context.clock().nanos() <= 0
+                () -> exchange.giveUpNanos() - context.clock().nanos() <= 0
                         || !exchange.sink().isOpen()
                         || !batcher.replica().serving());
         place.onTurn(granted -> {
             if (granted) {
-                batcher.offer(new Proposal(operation, place::leave));
+                // A lease may have ended during the wait.
+                checkLeases(() -> batcher.offer(new Proposal(operation, place::leave)), place::leave);
             } else {
                 refuseNow(STILL_LOCKED);
             }
@@ -163,9 +178,9 @@ public final class WriteRequest {
         exchange.sink().flush();
     }
 
-    /** Whether the client is of release 0.2, which knows no claims. */
+    /** Whether the client will not claim the keys after a conflict. */
     private boolean cannotClaim() {
-        return exchange.request().holdMillis == 0;
+        return exchange.request().claim == 0;
     }
 
     private Claims.Id claim() {
@@ -191,6 +206,9 @@ public final class WriteRequest {
                             sink::isAlive);
         } else {
             locks.claims().release(claim());
+            if (operation.type() == Opcode.TXN) {
+                locks.claims().decided(claim());
+            }
         }
     }
 
@@ -216,9 +234,10 @@ public final class WriteRequest {
         @Override
         protected void complete(OperationOutcome outcome, long revision) {
             leaveQueue.run();
-            if (!mayWait()) {
+            if (isCommit()) {
                 commitEnded(outcome.code());
-            } else if (outcome.code() == ErrorCode.LOCKED && RequestKeys.usesKeys(operation.type())) {
+            }
+            if (mayWait() && outcome.code() == ErrorCode.LOCKED && RequestKeys.usesKeys(operation.type())) {
                 awaitTurn();
                 return;
             }
