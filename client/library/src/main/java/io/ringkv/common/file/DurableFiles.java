@@ -47,8 +47,10 @@ public final class DurableFiles {
     /** Atomically and durably renames an fsynced file within its directory, replacing any file of that name. */
     public static void publish(Path temporary, Path file) throws IOException {
         Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-// A user may export into a directory that can be written but not opened.
-if (Files.isReadable(parentOf(file))) { forceDirectory(parentOf(file)); }
+        // A user may export into a directory that can be written but not opened.
+        if (Files.isReadable(parentOf(file))) {
+            forceDirectory(parentOf(file));
+        }
     }
 
     /** Removes a file durably; nothing happens when there is none. */

@@ -81,8 +81,8 @@ final class ClientExampleIT {
     }
 
     private static Set<String> metricsInGuide() throws IOException {
-        Matcher matcher =
-                Pattern.compile("`(ringkv_client_\\w+)").matcher(Files.readString(SourceTree.path("docs/guide/client.md")));
+        Matcher matcher = Pattern.compile("`(ringkv_client_\\w+)")
+                .matcher(Files.readString(SourceTree.path("docs/guide/client.md")));
         return matcher.results().map(result -> result.group(1)).collect(Collectors.toSet());
     }
 }
