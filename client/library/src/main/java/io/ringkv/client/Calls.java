@@ -200,11 +200,6 @@ final class Calls implements ShardCalls {
                         futures.stream().map(CompletableFuture::join).toList());
     }
 
-    /** Removes the wrapper that dependent stages add. */
-    static Throwable cause(Throwable failure) {
-        return Futures.cause(failure);
-    }
-
     static ErrorCode codeOf(Throwable failure) {
         return Futures.cause(failure) instanceof RingKvException known ? known.code() : ErrorCode.INTERNAL;
     }

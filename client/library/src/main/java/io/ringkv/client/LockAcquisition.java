@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.concurrent.Futures;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
@@ -46,7 +47,7 @@ final class LockAcquisition {
                 })
                 .whenComplete((lock, failure) -> {
                     if (failure != null) {
-                        result.completeExceptionally(Calls.cause(failure));
+                        result.completeExceptionally(Futures.cause(failure));
                     }
                 });
         return result;
@@ -101,7 +102,7 @@ final class LockAcquisition {
             var unused = calls.pause(RETRY_MILLIS).whenComplete((over, closed) -> attempt(turns));
         } else {
             turns.close(false);
-            result.completeExceptionally(Calls.cause(failure));
+            result.completeExceptionally(Futures.cause(failure));
         }
     }
 

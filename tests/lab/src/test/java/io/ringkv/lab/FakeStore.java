@@ -71,12 +71,14 @@ public final class FakeStore implements InvocationHandler {
         for (int server = 1; server <= digests.length; server++) {
             record.addReplicas(Replica.newBuilder().setServerId(server));
             shard.addReplicas(ReplicaStatus.newBuilder()
+                    .setCaughtUp(true)
                     .setServerId(server)
                     .setDigestIndex(index)
                     .setDigest(ByteString.copyFromUtf8(digests[server - 1])));
         }
         return ClusterStatus.newBuilder()
                 .setComplete(true)
+                .setPlaced(true)
                 .addShards(shard.setRecord(record))
                 .build();
     }
