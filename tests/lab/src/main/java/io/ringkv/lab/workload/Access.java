@@ -6,9 +6,12 @@ import io.ringkv.client.Consistency;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.WriteOptions;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
@@ -72,5 +75,14 @@ public record Access(
             }
         }
         return read().withConsistency(Consistency.SESSION);
+    }
+
+    /** Waits for a call of the client that has no blocking form. Returns the result, or throws the client's own exception. */
+    static <T> T await(CompletableFuture<T> future) {
+        try {
+            return future.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RingKvException failure ? failure : e;
+        }
     }
 }

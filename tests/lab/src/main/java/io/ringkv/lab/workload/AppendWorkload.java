@@ -313,7 +313,7 @@ final class AppendWorkload implements Workload {
                 CompletableFuture<MultiGetResult> waiting = other.client()
                         .multiGet(reads.stream().map(AppendWorkload.this::key).toList(), other.read());
                 blocker.abort();
-                return answer(reads, Futures.await(waiting).entries());
+                return answer(reads, Access.await(waiting).entries());
             }));
             return entries(reads, access);
         }

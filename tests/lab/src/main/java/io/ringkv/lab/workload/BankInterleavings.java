@@ -130,11 +130,11 @@ final class BankInterleavings implements Operator {
         }
 
         Transaction reader = access.client().begin(access.timeout());
-        Futures.await(reader.getAll(accounts.stream()
+        Access.await(reader.getAll(accounts.stream()
                 .filter(account -> !account.equals(accounts.get(owner)))
                 .toList()));
         move(owner, atParticipant, access);
-        Map<Bytes, Bytes> values = Futures.await(reader.getAll(accounts));
+        Map<Bytes, Bytes> values = Access.await(reader.getAll(accounts));
 
         // The second round reads the home before the coin arrives, and waits at the participant until it has left.
         AtomicReference<CompletableFuture<Void>> secondRound = new AtomicReference<>();
@@ -167,7 +167,7 @@ final class BankInterleavings implements Operator {
 
     private static boolean isValid(CompletableFuture<Void> validation) {
         try {
-            Futures.await(validation);
+            Access.await(validation);
             return true;
         } catch (RingKvException e) {
             if (e.code() == ErrorCode.TXN_CONFLICT) {

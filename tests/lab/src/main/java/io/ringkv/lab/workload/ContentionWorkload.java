@@ -109,7 +109,7 @@ final class ContentionWorkload implements Workload {
                 .withTtl(LEASE_TTL)
                 .withMaxWait(access.timeout())
                 .withTimeout(access.timeout());
-        Futures.await(access.blocking().lock(space.key(LOCK), options).release());
+        Access.await(access.blocking().lock(space.key(LOCK), options).release());
     }
 
     private void putWithTtl(String name, Access access) {

@@ -56,14 +56,14 @@ final class ExpiryProbe implements Operator {
             // The token is the revision that creates the key, and a failed round may have left the key behind.
             access.blocking().delete(key, access.write());
             Leases leases = access.client().leases().withTimeout(access.timeout());
-            LeaseId lease = Futures.await(leases.grant(LEASE_TTL));
+            LeaseId lease = Access.await(leases.grant(LEASE_TTL));
             FencingToken token = new FencingToken(
                     key,
                     access.blocking()
                             .put(key, Bytes.empty(), access.write().withLease(lease))
                             .revision());
             write(token, access);
-            Futures.await(leases.revoke(lease));
+            Access.await(leases.revoke(lease));
             long dueNanos = System.nanoTime();
             following = () -> writeRevoked(token, dueNanos);
         });

@@ -117,7 +117,7 @@ final class LockHolder {
             enter(Phase.LINGERING, SHORT_HOLD);
             return new WorkloadCall(
                     Function.RELEASE, lock, Datum.of(held.token().value()), refusedBy(ErrorCode.LOCK_LOST, access -> {
-                        Futures.await(held.release());
+                        Access.await(held.release());
                         return Answer.done();
                     }));
         }
@@ -126,7 +126,7 @@ final class LockHolder {
             return work();
         }
         return new WorkloadCall(Function.REVOKE, name, Datum.nothing(), access -> {
-            Futures.await(
+            Access.await(
                     held == null
                             ? access.client().leases().revoke(lease())
                             : held.lease().revoke());
@@ -172,9 +172,9 @@ final class LockHolder {
             renewedNanos = System.nanoTime();
             LeaseId id = lease;
             if (id == null) {
-                id = Futures.await(leases.grant(TTL));
+                id = Access.await(leases.grant(TTL));
             } else {
-                Futures.await(leases.renew(id));
+                Access.await(leases.renew(id));
             }
             access.blocking().put(space.key(name), Bytes.empty(), access.write().withLease(id));
             lease = id;
@@ -186,7 +186,7 @@ final class LockHolder {
     private WorkloadCall renew() {
         return new WorkloadCall(Function.RENEW, name, Datum.nothing(), refusedBy(ErrorCode.LEASE_ENDED, access -> {
             long sentNanos = System.nanoTime();
-            Futures.await(access.client().leases().renew(lease()));
+            Access.await(access.client().leases().renew(lease()));
             renewedNanos = sentNanos;
             return Answer.done();
         }));

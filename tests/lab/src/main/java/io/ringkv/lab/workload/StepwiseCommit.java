@@ -47,7 +47,7 @@ final class StepwiseCommit {
                 access.reader() instanceof ShardCalls.Source own ? own.shardCalls() : ShardCalls.of(access.reader());
         this.timeout = access.timeout();
         this.home = home;
-        this.reservation = Futures.await(calls.reserve(home, timeout));
+        this.reservation = Access.await(calls.reserve(home, timeout));
         participants.forEach((shard, part) -> parts.put(
                 shard,
                 part.setId(reservation.id()).setFloor(reservation.floor()).build()));
@@ -124,7 +124,7 @@ final class StepwiseCommit {
      */
     boolean decide() {
         try {
-            return Futures.await(calls.call(reservation, txn.build(), timeout)).getCode() == 0;
+            return Access.await(calls.call(reservation, txn.build(), timeout)).getCode() == 0;
         } catch (RingKvException e) {
             // The shards give up on a part after a second, so being too late is expected.
             if (e.code() == ErrorCode.ABANDONED) {

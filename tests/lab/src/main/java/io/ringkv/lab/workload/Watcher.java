@@ -109,12 +109,12 @@ final class Watcher {
     private Answer takeUntil(BooleanSupplier isDone, Watch open, Access access) {
         long startedNanos = System.nanoTime();
         try {
-            take(Futures.await(open.next()));
+            take(Access.await(open.next()));
             while (!isDone.getAsBoolean()) {
                 if (System.nanoTime() - startedNanos > access.timeout().toNanos()) {
                     throw new RingKvException(ErrorCode.UNAVAILABLE, "The watcher has not caught up");
                 }
-                take(Futures.await(open.next()));
+                take(Access.await(open.next()));
             }
         } catch (RingKvException e) {
             stop();
