@@ -22,7 +22,10 @@ final class SabotageIT {
             value = Sabotage.class,
             names = {"NO_SESSION_TABLE", "CAS_WITHOUT_REVISION", "HALF_BATCH", "SKIPPED_PAGE"})
     void isSeen(Sabotage sabotage) throws Exception {
-        assertViolated(new SabotagedRun(sabotage).quietly(Duration.ofMinutes(2), 3_000, 1));
+        RunResult result = new SabotagedRun(sabotage).quietly(Duration.ofMinutes(2), 3_000, 1);
+
+        assertThat(result.history().operations()).hasSizeGreaterThan(2_000);
+        assertViolated(result);
     }
 
     /** The workloads provoke these interleavings, which need transactions over several shards. */

@@ -14,14 +14,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the operations of all callers on one monotonic clock, up to a limit. Each caller writes to its own log. They
- * share only a counter that is updated once per thousand operations, so that recording does not impose an order that
+ * share only a counter that is updated once per block of operations, so that recording does not impose an order that
  * the store should have provided.
  */
 public final class Recorder {
-    private static final int BLOCK = 1_024;
+    private static final int BLOCK_MAX = 1_024;
+
+    /** With fewer blocks than callers, their first reservations would end the run. */
+    private static final int BLOCKS_MIN = 256;
 
     private final long originNanos = System.nanoTime();
     private final int operationsMax;
+    private final int block;
     private final AtomicInteger reserved = new AtomicInteger();
     private final AtomicBoolean full = new AtomicBoolean();
     private final AtomicLong nextProcess = new AtomicLong();
@@ -31,6 +35,7 @@ public final class Recorder {
     /** @param operationsMax most operations that are kept; about 150 bytes each */
     public Recorder(int operationsMax) {
         this.operationsMax = operationsMax;
+        this.block = Math.max(1, Math.min(BLOCK_MAX, operationsMax / BLOCKS_MIN));
     }
 
     /** Now, on the clock of the history. */
@@ -82,11 +87,11 @@ public final class Recorder {
         /** Makes sure that the next operation can be recorded; false when the limit is reached. */
         boolean reserve() {
             if (left == 0) {
-                if (reserved.addAndGet(BLOCK) > operationsMax) {
+                if (reserved.addAndGet(block) > operationsMax) {
                     full.set(true);
                     return false;
                 }
-                left = BLOCK;
+                left = block;
             }
             return true;
         }
