@@ -91,9 +91,11 @@ final class ReadersFuzzTest {
     @Tag("soak")
     @Timeout(value = 365, unit = TimeUnit.DAYS) // it ends by itself, when it was told to
     void meetsDamageForAsLongAsIsWanted() throws IOException {
+        // Once only: the samples come from files that a round leaves damaged.
+        List<Target> targets = targets();
         long end = System.nanoTime() + SOAK.toNanos();
         for (long seed = Long.getLong("ringkv.seed", System.nanoTime()); System.nanoTime() - end < 0; seed++) {
-            for (Target target : targets()) {
+            for (Target target : targets) {
                 fuzz(target, seed, ROUNDS);
             }
         }
