@@ -32,9 +32,6 @@ final class TransactionRetries {
     /** After this many conflicts, a read-only transaction may check its reads through the logs. */
     private static final int UNLOGGED_ATTEMPTS = 3;
 
-    /** However slow a transaction is, the writes that wait for its claim should not time out. */
-    private static final long SLOW_HOLD_MILLIS_MAX = 3_000;
-
     private static final long BACKOFF_MAX_MILLIS = 200;
 
     /** How one run of the function ended. */
@@ -177,7 +174,7 @@ final class TransactionRetries {
         // A claim rules out most conflicts. The others come from outages, splits and older servers, and need time to
         // pass.
         boolean pauses = attempts > UNLOGGED_ATTEMPTS || failure.code() != ErrorCode.TXN_CONFLICT;
-        long holdMillis = Math.min(SLOW_HOLD_MILLIS_MAX, attempts * KeyClaim.HOLD_MILLIS + expectedMillis);
+        long holdMillis = attempts * KeyClaim.HOLD_MILLIS + expectedMillis;
         return (pauses ? calls.pause(Backoff.delay(2, BACKOFF_MAX_MILLIS, attempts)) : Calls.done(true))
                 .thenCompose(over -> claim.acquire(usedKeys, holdMillis, timeLeft(failure)))
                 .thenApply(claimed -> timeLeft(failure));

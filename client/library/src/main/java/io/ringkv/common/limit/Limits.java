@@ -101,6 +101,9 @@ public final class Limits {
     /** Maximum size of a transaction: the keys that it reads, and the keys and values that it writes, as encoded. */
     public static final int MAX_TXN_BYTES = 2 * MIB;
 
+    /** Longest time for which a transaction's claim keeps its keys: less than the default timeout of the writes that wait. */
+    public static final long MAX_CLAIM_MILLIS = 4_000;
+
     /** Shortest time to live of a key. */
     public static final long MIN_TTL_MILLIS = 1_000;
 

@@ -1,6 +1,7 @@
 package io.ringkv.server.frontend.write;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.server.frontend.Exchange;
 import io.ringkv.server.frontend.FrontendContext;
 import io.ringkv.server.frontend.ReplySink;
@@ -40,7 +41,7 @@ public final class ClaimRequest {
                             keys,
                             request.heldBytes(),
                             exchange.deadlineNanos(),
-                            TimeUnit.MILLISECONDS.toNanos(request.holdMillis),
+                            TimeUnit.MILLISECONDS.toNanos(Math.min(request.holdMillis, Limits.MAX_CLAIM_MILLIS)),
                             () -> sink.isAlive() && replica.serving())
                     .onTurn(answer);
         }
