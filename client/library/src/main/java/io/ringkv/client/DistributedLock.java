@@ -13,8 +13,11 @@ public final class DistributedLock implements AutoCloseable {
     private final RingKvClient client;
     private final Lease lease;
     private final FencingToken token;
+    private final boolean ownsLease;
+    private final CompletableFuture<Boolean> released = new ClientFuture<>();
 
-    DistributedLock(RingKvClient client, Lease lease, FencingToken token) {
+    DistributedLock(RingKvClient client, Lease lease, boolean ownsLease, FencingToken token) {
+        this.ownsLease = ownsLease;
         this.client = client;
         this.lease = lease;
         this.token = token;
@@ -32,12 +35,12 @@ public final class DistributedLock implements AutoCloseable {
 
     /** Whether the lock's lease has certainly not expired, and the lock has not been released. */
     public boolean isHeld() {
-        return lease.isAlive();
+        return !released.isDone() && lease.isAlive();
     }
 
     /** Completes when the lock's lease is lost, or the lock is released. */
     public CompletableFuture<Void> whenLost() {
-        return lease.whenEnded();
+        return lease.whenEndedOr(released);
     }
 
     /** Changes the value of the lock's key, which keeps the token. Fails with LOCK_LOST. */
@@ -45,9 +48,15 @@ public final class DistributedLock implements AutoCloseable {
         return guarded(transaction -> transaction.put(token.lock(), value, Expiry.with(lease.id())));
     }
 
-    /** Releases the lock and revokes its lease. Fails with LOCK_LOST if it was no longer held; its successor is not affected. */
+    /**
+     * Releases the lock, and revokes its lease unless the caller supplied it. Fails with LOCK_LOST if the lock was no longer held;
+     * its successor is not affected.
+     */
     public CompletableFuture<Void> release() {
-        lease.stopRenewing();
+        if (ownsLease) {
+            lease.stopRenewing();
+        }
+        released.complete(true);
         // A guard costs the server a lookup of the lease, so it is used only if the key has changed since its creation.
         CompletableFuture<Void> deleted = Calls.done(client)
                 .thenCompose(open -> open.compareAndDelete(
@@ -55,8 +64,8 @@ public final class DistributedLock implements AutoCloseable {
                 .thenCompose(unchanged -> unchanged.applied()
                         ? CompletableFuture.<Void>completedFuture(null)
                         : guarded(transaction -> transaction.delete(token.lock())));
-        return deleted.handle((result, failure) -> lease)
-                .thenCompose(Lease::revoke)
+        return deleted.handle((result, failure) -> failure == null || Calls.codeOf(failure) == ErrorCode.LOCK_LOST)
+                .thenCompose(isFree -> isFree && !ownsLease ? Calls.done(lease.isAlive()) : lease.revoke())
                 .exceptionally(expiresAnyway -> true)
                 .thenCompose(wasAlive -> deleted.thenRun(() -> {
                     if (!wasAlive) {

@@ -65,6 +65,11 @@ public final class Lease implements AutoCloseable {
         return ended.handle((result, failure) -> null);
     }
 
+    /** Like {@link #whenEnded}, but a lease that lives on does not retain the result once the other event has happened. */
+    CompletableFuture<Void> whenEndedOr(CompletableFuture<Boolean> other) {
+        return ended.applyToEither(other, first -> first).handle((result, failure) -> null);
+    }
+
     /** Stops renewing and ends the lease. Returns false if it had ended before. */
     public CompletableFuture<Boolean> revoke() {
         stopRenewing();

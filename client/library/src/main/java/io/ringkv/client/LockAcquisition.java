@@ -2,6 +2,7 @@ package io.ringkv.client;
 
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.concurrent.Futures;
+import io.ringkv.common.error.Effect;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
@@ -60,6 +61,10 @@ final class LockAcquisition {
             dropLease();
             return;
         }
+        if (options.lease().isPresent() && !options.lease().get().isAlive()) {
+            failed(turns, leaseEnded());
+            return;
+        }
         var unused = Calls.done(waitMillis())
                 .thenCompose(turns::await)
                 .thenCompose(isTurn ->
@@ -97,7 +102,9 @@ final class LockAcquisition {
     private void failed(LockTurns turns, Throwable failure) {
         // This also frees a key whose creation has an unknown outcome.
         dropLease();
-        boolean isRetryable = Calls.isTransient(failure) || Calls.codeOf(failure) == ErrorCode.LEASE_ENDED;
+        boolean isRetryable = Calls.isTransient(failure)
+                || (Calls.codeOf(failure) == ErrorCode.LEASE_ENDED
+                        && options.lease().isEmpty());
         if (isWaiting && isRetryable && waitMillis() > 0) {
             var unused = calls.pause(RETRY_MILLIS).whenComplete((over, closed) -> attempt(turns));
         } else {
@@ -108,6 +115,9 @@ final class LockAcquisition {
 
     /** Replaces a lease whose renewal is overdue, which would leave the holder little time. */
     private CompletableFuture<Lease> freshLease() {
+        if (options.lease().isPresent()) {
+            return Calls.done(options.lease().get());
+        }
         if (lease != null
                 && lease.isDone()
                 && (lease.isCompletedExceptionally()
@@ -138,18 +148,29 @@ final class LockAcquisition {
                         hold(own, created.revision());
                     }
                     return created.applied();
+                })
+                .whenComplete((held, failure) -> {
+                    if (failure != null
+                            && options.lease().isPresent()
+                            && Calls.codeOf(failure).effect() != Effect.NOT_APPLIED) {
+                        var unused = own.revoke();
+                    }
                 });
     }
 
     private void hold(Lease own, long revision) {
         if (!own.isAlive()) {
-            throw new RingKvException(
-                    ErrorCode.LEASE_ENDED, "The lease ended before the lock " + name + " was acquired");
+            throw leaseEnded();
         }
-        DistributedLock lock = new DistributedLock(client, own, new FencingToken(name, revision));
+        DistributedLock lock =
+                new DistributedLock(client, own, options.lease().isEmpty(), new FencingToken(name, revision));
         if (!result.complete(lock)) {
             var unused = lock.release();
         }
+    }
+
+    private RingKvException leaseEnded() {
+        return new RingKvException(ErrorCode.LEASE_ENDED, "The lease ended before the lock " + name + " was acquired");
     }
 
     /** How long the next request may wait; 0 when the time is up. */

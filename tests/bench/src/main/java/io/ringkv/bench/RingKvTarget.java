@@ -5,12 +5,14 @@ import io.ringkv.cli.bench.Target;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.DistributedLock;
+import io.ringkv.client.Lease;
 import io.ringkv.client.LockOptions;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Watch;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ShardMap;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +20,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
 
 /** RingKV with its transactions and watches, through one client with default options. */
 final class RingKvTarget implements FeatureTarget {
@@ -25,6 +28,7 @@ final class RingKvTarget implements FeatureTarget {
 
     private final RingKvClient client;
     private final Target plain;
+    private @Nullable CompletableFuture<Lease> lease;
 
     private RingKvTarget(RingKvClient client) {
         this.client = client;
@@ -88,7 +92,16 @@ final class RingKvTarget implements FeatureTarget {
 
     @Override
     public CompletableFuture<?> lockAndRelease(Bytes name) {
-        return client.lock(name, LockOptions.defaults()).thenCompose(DistributedLock::release);
+        return lease().thenCompose(
+                        shared -> client.lock(name, LockOptions.defaults().withLease(shared)))
+                .thenCompose(DistributedLock::release);
+    }
+
+    private synchronized CompletableFuture<Lease> lease() {
+        if (lease == null) {
+            lease = client.leases().open(Duration.ofHours(1));
+        }
+        return lease;
     }
 
     @Override

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DistributedLock;
 import io.ringkv.client.Expectation;
+import io.ringkv.client.Lease;
 import io.ringkv.client.LeaseId;
 import io.ringkv.client.LeaseStatus;
 import io.ringkv.client.Leases;
@@ -20,6 +21,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 @RingKvTest(managers = 1, shards = 3)
@@ -82,5 +85,36 @@ class FairLocksIT {
         try (DistributedLock lock = waiter.join()) {
             assertThat(lock.token().value()).isGreaterThan(released);
         }
+    }
+
+    @Test
+    void locksShareTheCallersLeaseAndStillExcludeEachOther(EmbeddedCluster cluster) {
+        RingKvClient client = cluster.client();
+        Bytes name = Bytes.utf8("shared");
+        Lease lease =
+                client.leases().withTimeout(Await.DEADLINE).open(OPTIONS.ttl()).join();
+        LockOptions options = OPTIONS.withLease(lease);
+        DistributedLock other = client.lock(Bytes.utf8("other"), options).join();
+        AtomicInteger holders = new AtomicInteger();
+
+        IntStream.range(0, 64)
+                .mapToObj(i -> client.lock(name, options).thenCompose(lock -> {
+                    assertThat(holders.incrementAndGet()).isOne();
+                    return client.get(name).thenCompose(read -> {
+                        holders.decrementAndGet();
+                        return lock.release().thenApply(released -> lock);
+                    });
+                }))
+                .toList()
+                .forEach(released -> {
+                    assertThat(released.join().isHeld()).isFalse();
+                    assertThat(released.join().whenLost()).isDone();
+                });
+
+        assertThat(other.isHeld()).isTrue();
+        assertThat(lease.revoke().join()).isTrue();
+        assertThat(other.whenLost()).isDone();
+        assertThatThrownBy(() -> other.release().join()).hasMessageContaining("LOCK_LOST");
+        assertThatThrownBy(() -> client.lock(name, options).join()).hasMessageContaining("LEASE_ENDED");
     }
 }
