@@ -85,7 +85,8 @@ final class TemporaryCluster {
 
     private static @Nullable Path homeOfThis() {
         try {
-            Path library = Path.of(TemporaryCluster.class
+            // The client's jar is directly in lib, unlike that of the lab.
+            Path library = Path.of(RingKvException.class
                     .getProtectionDomain()
                     .getCodeSource()
                     .getLocation()
