@@ -13,7 +13,9 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
 import io.ringkv.rpc.TxnOp;
@@ -83,6 +85,19 @@ final class Calls implements ShardCalls {
                 io.ringkv.rpc.Consistency.CONSISTENCY_LINEARIZABLE,
                 true,
                 timeout);
+    }
+
+    /** Sends each shard an operation that names its range, and starts again if a range has changed. */
+    CompletableFuture<Void> onEveryShard(
+            OperationType type, Function<TokenRange, MessageLite> bodies, Duration timeout) {
+        Function<ShardRecord, CompletableFuture<Reply>> send = shard -> succeed(
+                type, bodies.apply(shard.range()), shard.range().endInclusive(), timeout, (reply, record) -> reply);
+        return acrossSplits(
+                        timeout,
+                        () -> withMap(
+                                timeout,
+                                map -> all(map.shards().stream().map(send).toList())))
+                .thenAccept(replies -> {});
     }
 
     /** Sends an operation to the leader that owns a token, and fails unless the reply is OK. */

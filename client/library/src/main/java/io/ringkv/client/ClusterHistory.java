@@ -24,7 +24,7 @@ import java.util.concurrent.CompletableFuture;
  * always after {@link #configure}. Revisions of different shards do not compare. Thread-safe.
  */
 public final class ClusterHistory {
-    private static final Duration KEEP_MAX = Duration.ofMillis(Limits.MAX_TTL_MILLIS);
+    private static final Duration KEEP_MAX = Duration.ofMillis(Limits.MAX_HISTORY_MILLIS);
 
     private final RingKvClient client;
     private final Calls calls;
@@ -143,19 +143,9 @@ public final class ClusterHistory {
         }
         RetainOp.Builder retain = RetainOp.newBuilder()
                 .setSettings(HistorySettings.newBuilder().setAlways(always).setKeepMillis(keep.toMillis()));
-        return calls.acrossSplits(
-                        timeout,
-                        () -> calls.withMap(
-                                timeout,
-                                map -> Calls.all(map.shards().stream()
-                                        .map(shard -> calls.succeed(
-                                                OperationType.OPERATION_TYPE_RETAIN,
-                                                retain.setRange(ShardMapMessages.toMessage(shard.range()))
-                                                        .build(),
-                                                shard.range().endInclusive(),
-                                                timeout,
-                                                (reply, record) -> reply))
-                                        .toList())))
-                .thenAccept(replies -> {});
+        return calls.onEveryShard(
+                OperationType.OPERATION_TYPE_RETAIN,
+                range -> retain.setRange(ShardMapMessages.toMessage(range)).build(),
+                timeout);
     }
 }

@@ -3,12 +3,18 @@ package io.ringkv.client;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
-/** When a key is deleted. Expiry is never early; it is late by the time for which the key's shard had no leader. */
+/** When a key is deleted. A TTL or lease never ends early; it is late by the time for which its shard had no leader. */
 public sealed interface Expiry {
-    /** After a time to live of 1 s to 365 days. */
+    /** At a time of day, by the clock of the shard's leader, so that downtime counts. Needs feature level 3. */
+    static Expiry at(Instant deadline) {
+        return new At(deadline);
+    }
+
+    /** After a time to live of 1 ms or more; below feature level 3, 1 s to 365 days. */
     static Expiry after(Duration ttl) {
         return new Ttl(ttl);
     }
@@ -21,7 +27,7 @@ public sealed interface Expiry {
     /**
      * After a time to live.
      *
-     * @param ttl 1 s to 365 days
+     * @param ttl 1 ms to 8900 years
      */
     record Ttl(Duration ttl) implements Expiry {
         /** @throws RingKvException TTL_INVALID */
@@ -39,6 +45,18 @@ public sealed interface Expiry {
         /** The lease may not be null. */
         public Leased {
             Objects.requireNonNull(lease, "lease");
+        }
+    }
+
+    /**
+     * At a time of day.
+     *
+     * @param deadline after 1970; if it has passed, the key is written and then expires
+     */
+    record At(Instant deadline) implements Expiry {
+        /** @throws RingKvException TTL_INVALID */
+        public At {
+            LimitChecks.checkTtlMillis(TimeUnit.MILLISECONDS.convert(Duration.between(Instant.EPOCH, deadline)));
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.ringkv.client;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Optional;
 
 /**
@@ -8,5 +9,11 @@ import java.util.Optional;
  *
  * @param remaining the time left of its TTL or lease; empty if it never expires, and zero if it is about to be deleted
  * @param lease the lease that it is attached to
+ * @param deadline the time of day at which it expires, if it counts wall-clock time
  */
-public record KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease) {}
+public record KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease, Optional<Instant> deadline) {
+    /** An expiry that does not count wall-clock time. */
+    public KeyExpiry(Optional<Duration> remaining, Optional<LeaseId> lease) {
+        this(remaining, lease, Optional.empty());
+    }
+}

@@ -7,6 +7,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.ring.Token;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.rpc.Entry;
 import io.ringkv.rpc.GetOp;
@@ -16,7 +17,9 @@ import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.LeasesResult;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.Reply;
+import io.ringkv.rpc.SetTtlClockOp;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -149,6 +152,20 @@ public final class Leases {
                         Duration.ofMillis(lease.getRemainingMillis())));
     }
 
+    /**
+     * Sets whether the TTLs of keys that are written from now on count wall-clock time, and so also the time in which the cluster is
+     * down. Leases never do. Needs feature level 3. If it fails, some shards may have the new setting; call it again.
+     */
+    public CompletableFuture<Void> setWallClockTtls(boolean wallClock) {
+        return calls.onEveryShard(
+                OperationType.OPERATION_TYPE_SET_TTL_CLOCK,
+                range -> SetTtlClockOp.newBuilder()
+                        .setWallClock(wallClock)
+                        .setRange(ShardMapMessages.toMessage(range))
+                        .build(),
+                requestTimeout);
+    }
+
     /** When a key expires; empty if it does not exist. */
     CompletableFuture<Optional<KeyExpiry>> expiryOf(Bytes key, Duration timeout) {
         GetOp get = GetOp.newBuilder()
@@ -172,8 +189,13 @@ public final class Leases {
         }
         if (entry.getLease().isEmpty()) {
             Duration left = Duration.ofMillis(Math.max(0, entry.getExpiresAt() - reply.getNumber()));
-            return Calls.done(Optional.of(
-                    new KeyExpiry(entry.getExpiresAt() == 0 ? Optional.empty() : Optional.of(left), Optional.empty())));
+            return Calls.done(Optional.of(new KeyExpiry(
+                    entry.getExpiresAt() == 0 ? Optional.empty() : Optional.of(left),
+                    Optional.empty(),
+                    Optional.of(entry.getExpiresAt())
+                            .filter(ExpiryTime::isWallClock)
+                            .map(ExpiryTime::epochMillis)
+                            .map(Instant::ofEpochMilli))));
         }
         LeaseId id = LeaseId.of(entry.getLease());
         return find(id).thenApply(lease -> Optional.of(

@@ -93,6 +93,8 @@ final class Operations {
             operation.setLease(leased.lease().toBytes());
         } else if (expiry instanceof Expiry.Ttl after) {
             operation.setTtlMillis(after.ttl().toMillis());
+        } else if (expiry instanceof Expiry.At at) {
+            operation.setDeadlineMillis(at.deadline().toEpochMilli());
         }
         return operation.build().toByteString();
     }
@@ -168,6 +170,9 @@ final class Operations {
     }
 
     static TxnWrite expiring(TxnWrite.Builder write, Expiry expiry) {
+        if (expiry instanceof Expiry.At at) {
+            return write.setDeadlineMillis(at.deadline().toEpochMilli()).build();
+        }
         return expiry instanceof Expiry.Leased leased
                 ? write.setLease(leased.lease().toBytes()).build()
                 : write.setTtlMillis(((Expiry.Ttl) expiry).ttl().toMillis()).build();

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * that it read has changed. Until then, its reads may be inconsistent with each other. Prefer
  * {@link RingKvClient#transact}, which retries after a conflict. A transaction that is never committed needs no cleanup.
  *
- * <p>Thread-safe. It may have 1000 reads and writes, on 64 shards, with 2 MiB of keys and written values.
+ * <p>Thread-safe. It may have 20 000 reads and writes, on 64 shards, with 2 MiB of keys and written values.
  */
 public final class Transaction {
     /**

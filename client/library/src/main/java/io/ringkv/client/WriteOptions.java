@@ -54,7 +54,7 @@ public record WriteOptions(Duration timeout, Optional<Bytes> idempotencyKey, Opt
         return new WriteOptions(timeout, Optional.of(key), expiry);
     }
 
-    /** Returns a copy whose keys are deleted after a time to live of 1 s to 365 days. */
+    /** Returns a copy whose keys are deleted after a time to live of 1 ms or more. */
     public WriteOptions withTtl(Duration ttl) {
         return new WriteOptions(timeout, idempotencyKey, Optional.of(Expiry.after(ttl)));
     }

@@ -16,6 +16,9 @@ public final class FeatureLevel {
     /** The level of release 0.3, the first with lock queues. */
     public static final int LOCK_QUEUES = 3;
 
+    /** The first level with wall-clock deadlines, and with TTLs below 1 s or above 365 days. */
+    public static final int DEADLINES = 3;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

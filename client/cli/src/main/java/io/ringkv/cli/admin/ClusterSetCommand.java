@@ -30,6 +30,7 @@ import picocli.CommandLine.ParseResult;
                     + "removed one at a time, while reads and writes continue.",
             "history: always, for shards to keep the changes of keys at all times; or on-demand (the default), to keep"
                     + " them only for watches and backups.",
+            "ttl-clock: wall, for the TTLs of new keys to count the time in which the cluster is down; or shard (the default).",
             "auto-split: on or off. Splits a shard that is too large or too busy, or when a server would have no replica.",
             "split-size: the size above which auto-split splits a shard, such as 512MiB."
         },
@@ -47,6 +48,7 @@ public final class ClusterSetCommand extends LongChangeCommand {
     enum Key {
         REPLICATION_FACTOR,
         HISTORY,
+        TTL_CLOCK,
         AUTO_SPLIT,
         SPLIT_SIZE;
 
@@ -78,6 +80,9 @@ public final class ClusterSetCommand extends LongChangeCommand {
             return setHistory(client, console);
         }
         check(keep == null, "--keep belongs to the setting history");
+        if (key == Key.TTL_CLOCK) {
+            return setTtlClock(client, console);
+        }
         if (key != Key.REPLICATION_FACTOR) {
             check(
                     key == Key.SPLIT_SIZE || text.equals("on") || text.equals("off"),
@@ -92,13 +97,33 @@ public final class ClusterSetCommand extends LongChangeCommand {
         return super.run(client, console);
     }
 
-    /** The shards store this setting, so the managers have nothing to plan. */
-    private int setHistory(RingKvClient client, Console console) throws InterruptedException, ExecutionException {
+    /** The shards store these settings, so the managers have nothing to plan. */
+    private void checkShardSetting(String one, String other) {
         ParseResult given = spec().commandLine().getParseResult();
         check(
                 !given.hasMatchedOption("--plan") && !given.hasMatchedOption("--if-epoch"),
-                "The setting history takes neither --plan nor --if-epoch");
-        check(text.equals("always") || text.equals("on-demand"), "history is always or on-demand, not '" + text + "'");
+                "The setting " + key + " takes neither --plan nor --if-epoch");
+        check(text.equals(one) || text.equals(other), key + " is " + one + " or " + other + ", not '" + text + "'");
+    }
+
+    private int setTtlClock(RingKvClient client, Console console) throws InterruptedException, ExecutionException {
+        checkShardSetting("wall", "shard");
+        client.leases()
+                .withTimeout(timeout())
+                .setWallClockTtls(text.equals("wall"))
+                .get();
+        if (console.json()) {
+            Map<String, @Nullable Object> document = Console.document();
+            document.put("ttlClock", text);
+            console.document(document);
+        } else {
+            console.line("ttl-clock is now " + text + ". Existing TTLs keep their clock.");
+        }
+        return 0;
+    }
+
+    private int setHistory(RingKvClient client, Console console) throws InterruptedException, ExecutionException {
+        checkShardSetting("always", "on-demand");
         Duration time = keep == null ? DEFAULT_KEEP : keep;
         client.history()
                 .withTimeout(timeout())

@@ -12,7 +12,7 @@ import picocli.CommandLine.Option;
 
 /** The options {@code --ttl} and {@code --lease} of commands that set a key. */
 public final class ExpiryOptions {
-    @Option(names = "--ttl", paramLabel = "TIME", description = "Delete the key after this time, 1s to 365d.")
+    @Option(names = "--ttl", paramLabel = "TIME", description = "Delete the key after this time, such as 30s or 7d.")
     private @Nullable Duration ttl;
 
     @Option(names = "--lease", paramLabel = "ID", description = "Delete the key when this lease ends.")

@@ -3,6 +3,7 @@ package io.ringkv.client.backup;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
@@ -133,7 +134,7 @@ public final class BackupWriter {
 
     /** A key exists until its deletion is logged, so one that is overdue is kept, with the shortest TTL. */
     static Entry withRemainingTtl(Entry entry, long shardTimeMillis) {
-        return entry.getExpiresAt() == 0
+        return !ExpiryTime.isShardTime(entry.getExpiresAt())
                 ? entry
                 : entry.toBuilder()
                         .setExpiresAt(Math.max(1, entry.getExpiresAt() - shardTimeMillis))

@@ -10,6 +10,7 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.shardmap.ShardRecord;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.EndRestoreOp;
 import io.ringkv.rpc.Entry;
@@ -160,7 +161,7 @@ public final class Restore {
     }
 
     private static Entry shiftExpiry(Entry entry, long millis) {
-        return entry.getExpiresAt() == 0
+        return !ExpiryTime.isShardTime(entry.getExpiresAt())
                 ? entry
                 : entry.toBuilder().setExpiresAt(entry.getExpiresAt() + millis).build();
     }

@@ -64,9 +64,10 @@ public enum ErrorCode {
     TXN_TOO_LARGE(
             124,
             LIMIT,
-            "The transaction has more than 1000 operations, 64 shards or 2 MiB.",
+            "The transaction has more than 20 000 operations, 64 shards or 2 MiB.",
             "Use several smaller transactions."),
-    TTL_INVALID(125, "The time to live is out of range.", "Use 1 s to 365 days for a key, and 5 s to 1 h for a lease."),
+    TTL_INVALID(
+            125, "The time to live is out of range.", "Use 1 ms to 8900 years for a key, and 5 s to 1 h for a lease."),
     CURSOR_INVALID(
             126,
             "The watch cursor is malformed, or belongs to another cluster or key.",

@@ -93,7 +93,7 @@ public final class Limits {
     public static final int IDEMPOTENCY_DIGEST_BYTES = 16;
 
     /** Maximum number of reads and writes in a transaction. */
-    public static final int MAX_TXN_OPERATIONS = 1000;
+    public static final int MAX_TXN_OPERATIONS = 20_000;
 
     /** Maximum number of shards in a transaction. */
     public static final int MAX_TXN_SHARDS = 64;
@@ -105,10 +105,19 @@ public final class Limits {
     public static final long MAX_CLAIM_MILLIS = 4_000;
 
     /** Shortest time to live of a key. */
-    public static final long MIN_TTL_MILLIS = 1_000;
+    public static final long MIN_TTL_MILLIS = 1;
 
-    /** Longest time to live of a key. */
-    public static final long MAX_TTL_MILLIS = 365 * 24 * 60 * 60 * 1000L;
+    /** Longest time to live of a key, about 8900 years, and its latest deadline in milliseconds since 1970. */
+    public static final long MAX_TTL_MILLIS = 1L << 48;
+
+    /** Shortest time to live below feature level 3. */
+    public static final long LEVEL_2_MIN_TTL_MILLIS = 1_000;
+
+    /** Longest time to live below feature level 3. */
+    public static final long LEVEL_2_MAX_TTL_MILLIS = 365 * 24 * 60 * 60 * 1000L;
+
+    /** Longest time for which a shard keeps history. */
+    public static final long MAX_HISTORY_MILLIS = 365 * 24 * 60 * 60 * 1000L;
 
     /** Shortest time to live of a lease. */
     public static final long MIN_LEASE_MILLIS = 5_000;

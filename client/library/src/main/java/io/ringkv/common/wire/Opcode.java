@@ -50,6 +50,7 @@ public enum Opcode {
     HOLD(Form.REPEATABLE, 2, Sender.CLIENTS, Traffic.CONTROL),
     RELEASE(Form.REPEATABLE, 2, Sender.CLIENTS, Traffic.URGENT),
     FORBID_RENEWAL(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.URGENT),
+    SET_TTL_CLOCK(Form.REPEATABLE, 3, Sender.CLIENTS, Traffic.CONTROL),
     FORGET(Form.REPEATABLE, 2, Sender.LEADER, Traffic.CONTROL),
     EXPIRE_KEYS(Form.REPEATABLE, 2, Sender.LEADER, Traffic.CONTROL),
     TRIM(Form.REPEATABLE, 2, Sender.LEADER, Traffic.CONTROL),

@@ -11,7 +11,7 @@ import io.ringkv.server.shard.DataRecord;
  * @param createRevision shard revision at creation
  * @param modRevision shard revision of the last change
  * @param version number of changes since creation, 1 or more
- * @param expiresAt shard time at which it expires; 0 = no TTL
+ * @param expiresAt its deadline; 0 = no TTL
  * @param lease the lease that it is attached to; empty = none
  */
 public record StoredRecord(

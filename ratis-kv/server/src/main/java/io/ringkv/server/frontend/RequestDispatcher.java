@@ -2,6 +2,7 @@ package io.ringkv.server.frontend;
 
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.Rights;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
@@ -228,25 +229,33 @@ final class RequestDispatcher {
         return null;
     }
 
+    private static Refusal needsLevel(String feature, int level, ShardMeta meta) {
+        return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
+                .sentence(feature + " needs feature level " + level + ", and shard " + meta.shard() + " is at level "
+                        + meta.level())
+                .advice("Run ringkv cluster upgrade")
+                .build());
+    }
+
     private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta) {
         if (meta.level() < type.firstLevel()) {
             // A replica of an earlier release would stop at this type.
             String feature = switch (type) {
                 case IDEMPOTENT -> "An idempotency key";
                 case SET_EXPIRY -> "Changing only the expiry of a key";
+                case SET_TTL_CLOCK -> "The setting ttl-clock";
                 default -> "A transaction, watch, TTL, lease or backup";
             };
-            return Refusal.of(RingKvException.builder(ErrorCode.OPERATION_UNSUPPORTED)
-                    .sentence(feature + " needs feature level " + type.firstLevel() + ", and shard " + meta.shard()
-                            + " is at level " + meta.level())
-                    .advice("Run ringkv cluster upgrade")
-                    .build());
+            return needsLevel(feature, type.firstLevel(), meta);
+        }
+        MessageBody parsed = body.parsed();
+        if (meta.level() < FeatureLevel.DEADLINES && parsed != null && parsed.needsDeadlines()) {
+            return needsLevel("A deadline, or a TTL below 1 s or above 365 days,", FeatureLevel.DEADLINES, meta);
         }
         Refusal outside = RangeCheck.check(body, meta, context.records());
         if (outside != null) {
             return outside;
         }
-        MessageBody parsed = body.parsed();
         if (parsed != null && !parsed.shards().stream().allMatch(context.records()::knows)) {
             // Nobody could ever finish such a transaction.
             return Refusal.of(

@@ -8,7 +8,7 @@ package io.ringkv.server.log;
  * @param incarnation the shard's incarnation
  * @param rangeEpoch range epoch at the proposer
  * @param shardTimeMillis shard time at the proposer; apply keeps the maximum
- * @param wallTimeMillis wall clock at the proposer, for diagnostics only
+ * @param wallTimeMillis wall clock at the proposer, which only wall-clock deadlines use
  * @param proposer id of the server that proposed the entry, for diagnostics only
  */
 public record EntryHeader(

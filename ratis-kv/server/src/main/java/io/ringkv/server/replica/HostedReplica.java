@@ -16,6 +16,7 @@ import io.ringkv.server.raft.ShardStateMachine;
 import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.shard.EntryOutcome;
 import io.ringkv.server.shard.ShardMeta;
+import java.time.InstantSource;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -55,6 +56,7 @@ public final class HostedReplica implements ShardReplica {
     private final int incarnation;
     private final GroupId group;
     private final NanoClock clock;
+    private final InstantSource wallClock;
     private final Executor control;
     private final ReplicaCondition condition = new ReplicaCondition();
     private final SupervisorState supervisorState = new SupervisorState();
@@ -76,11 +78,12 @@ public final class HostedReplica implements ShardReplica {
     /**
      * @param control runs blocking work
      */
-    public HostedReplica(LedgerEntry entry, NanoClock clock, Executor control) {
+    public HostedReplica(LedgerEntry entry, NanoClock clock, InstantSource wallClock, Executor control) {
         this.shard = entry.shard();
         this.incarnation = entry.incarnation();
         this.group = entry.group();
         this.clock = clock;
+        this.wallClock = wallClock;
         this.control = control;
     }
 
@@ -342,6 +345,11 @@ public final class HostedReplica implements ShardReplica {
 
     void endLeading() {
         shardClock = null;
+    }
+
+    @Override
+    public long wallTimeMillis() {
+        return wallClock.millis();
     }
 
     @Override

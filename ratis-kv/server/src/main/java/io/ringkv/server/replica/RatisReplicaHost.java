@@ -125,7 +125,7 @@ public final class RatisReplicaHost implements ReplicaHost {
             LOG.warn("event=memory-budget-exceeded why=\"{}\"", config.memory().describeLimit(replicaCount()));
         }
         for (LedgerEntry member : members) {
-            HostedReplica replica = new HostedReplica(member, config.clock(), this::execute);
+            HostedReplica replica = newReplica(member);
             replicas.add(replica);
             opener.open(replica);
         }
@@ -135,8 +135,7 @@ public final class RatisReplicaHost implements ReplicaHost {
     private Map<Instruction.ActionCase, InstructionAction> actions(
             ReplicaOpener opener, ShardLogEntries entries, DiskSteps steps) {
         ServerId self = config.self();
-        NewReplicas newReplicas =
-                new NewReplicas(ledger, replicas, opener, config.memory(), config.clock(), this::execute);
+        NewReplicas newReplicas = new NewReplicas(ledger, replicas, opener, config.memory(), this::newReplica);
         LocalLeaderLookup leaders = new LocalLeaderLookup(self, replicas, ledger);
         InstructionAction voterChange = new VoterChangeAction(leaders, failures, new PreCopySnapshot(config.clock()));
         Map<Instruction.ActionCase, InstructionAction> actions = new EnumMap<>(Instruction.ActionCase.class);
@@ -429,5 +428,9 @@ public final class RatisReplicaHost implements ReplicaHost {
             logFailed = true;
             config.incidents().processMustEnd("the log of shard " + replica.shard() + " cannot be written", cause);
         }
+    }
+
+    private HostedReplica newReplica(LedgerEntry entry) {
+        return new HostedReplica(entry, config.clock(), config.wallClock(), this::execute);
     }
 }

@@ -75,6 +75,9 @@ public interface ShardReplica {
     /** Time of the shard at this moment, for the header of an entry; only meaningful while this replica leads. */
     long shardTimeMillis();
 
+    /** The wall-clock time of this server, in milliseconds since 1970. */
+    long wallTimeMillis();
+
     /**
      * Runs the action once the applied index has reached {@code index}, at once when it has already; on the applying
      * thread otherwise. When the replica closes or fails first, {@code closed} runs instead. Exactly one of the two runs.

@@ -2,6 +2,7 @@ package io.ringkv.server.shard;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.Entry;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.log.ByteWriter;
@@ -32,7 +33,7 @@ public record DataRecord(
         int fieldsLength,
         int valueOffset) {
 
-    /** Tag of the expiry: a varint, in shard time. */
+    /** Tag of the expiry: a varint; see {@link ExpiryTime}. */
     public static final int TAG_EXPIRY = 1;
 
     /** Tag reserved for the intent or transaction that wrote the record. */
@@ -137,7 +138,7 @@ public record DataRecord(
         return record.length > 0 && (record[0] & FLAG_FIELDS) != 0;
     }
 
-    /** The shard time at which the key expires; 0 if it has no TTL. */
+    /** The {@link ExpiryTime} of the key; 0 if it has no TTL. */
     public long expiresAt() {
         ByteString field = field(TAG_EXPIRY);
         return field.isEmpty() ? 0 : new ByteReader(field.toByteArray()).readVarint();
@@ -165,10 +166,9 @@ public record DataRecord(
     }
 
     /** Encodes this record with a deadline as its only tagged field. */
-    public byte[] encodeExpiring(long shardTimeMillis) {
+    public byte[] encodeExpiring(long deadline) {
         return encodeWith(
-                TAG_EXPIRY,
-                new ByteWriter(Long.BYTES).writeVarint(shardTimeMillis).toByteArray());
+                TAG_EXPIRY, new ByteWriter(Long.BYTES).writeVarint(deadline).toByteArray());
     }
 
     /** Encodes this record with a lease as its only tagged field. */

@@ -21,13 +21,15 @@ public final class EntryChanges {
     private final List<byte[]> changedKeys = new ArrayList<>();
     private ChangeSet changes = ChangeSet.EMPTY;
     private long revision;
+    private long wallTimeMillis;
 
     EntryChanges(ShardState state, RecordSource records) {
         this.state = state;
         this.records = records;
     }
 
-    void begin() {
+    void begin(long proposedAtMillis) {
+        wallTimeMillis = proposedAtMillis;
         ShardMeta meta = state.meta();
         changes = new ChangeSet();
         revision = meta == null ? 0 : meta.revision();
@@ -59,6 +61,11 @@ public final class EntryChanges {
     /** The shard time of the entry. */
     public long now() {
         return meta().shardTimeMillis();
+    }
+
+    /** The wall-clock time at which the entry was proposed. Unlike shard time, it may go back. */
+    public long wallTimeMillis() {
+        return wallTimeMillis;
     }
 
     public HistoryLog history() {

@@ -15,6 +15,7 @@ import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.SetExpiryOp;
+import io.ringkv.rpc.SetTtlClockOp;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.EntryHeader;
@@ -122,7 +123,7 @@ public final class ShardApplier {
         if (meta != null && addressed(meta, header)) {
             state.setMeta(meta.withShardTime(header.shardTimeMillis()));
         }
-        changes.begin();
+        changes.begin(header.wallTimeMillis());
     }
 
     private static boolean addressed(ShardMeta meta, EntryHeader header) {
@@ -223,6 +224,7 @@ public final class ShardApplier {
                 case GRANT -> expiry.grant(Protobuf.body(GrantOp.parser(), operation));
                 case RENEW, REVOKE, FORBID_RENEWAL -> expiry.change(Protobuf.body(LeaseOp.parser(), operation), type);
                 case SET_EXPIRY -> expiry.set(Protobuf.body(SetExpiryOp.parser(), operation));
+                case SET_TTL_CLOCK -> expiry.setClock(Protobuf.body(SetTtlClockOp.parser(), operation));
                 case REJECT -> reject(Protobuf.body(RejectOp.parser(), operation), session, meta);
                 case EXPIRE_KEYS -> expiry.expire(Protobuf.body(ExpireKeysOp.parser(), operation));
                 case RETAIN -> changes.history().retain(Protobuf.body(RetainOp.parser(), operation));

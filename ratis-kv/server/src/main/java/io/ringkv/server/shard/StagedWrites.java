@@ -1,8 +1,10 @@
 package io.ringkv.server.shard;
 
 import com.google.protobuf.MessageLite;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.TxnWrite;
@@ -70,8 +72,19 @@ public final class StagedWrites {
                             set.version(),
                             Arrays.copyOfRange(record, set.valueOffset(), record.length));
         }
-        if (write.hasTtlMillis() && write.getTtlMillis() > 0 && write.getTtlMillis() <= Limits.MAX_TTL_MILLIS) {
-            return DataRecord.parse(record).encodeExpiring(changes.now() + write.getTtlMillis());
+        boolean hasDeadlines = changes.meta().level() >= FeatureLevel.DEADLINES;
+        if (write.getTtlMillis() > 0
+                && write.getTtlMillis() <= (hasDeadlines ? Limits.MAX_TTL_MILLIS : Limits.LEVEL_2_MAX_TTL_MILLIS)) {
+            long now = changes.state().control().getWallClockTtls()
+                    ? ExpiryTime.ofWallClock(changes.wallTimeMillis())
+                    : changes.now();
+            return DataRecord.parse(record).encodeExpiring(now + write.getTtlMillis());
+        }
+        if (hasDeadlines && write.hasDeadlineMillis()) {
+            // The leader does not search the past for new deadlines.
+            return DataRecord.parse(record)
+                    .encodeExpiring(
+                            ExpiryTime.ofWallClock(Math.max(write.getDeadlineMillis(), changes.wallTimeMillis())));
         }
         if (write.getLease().size() == Limits.LEASE_ID_BYTES) {
             return DataRecord.parse(record).encodeLeased(write.getLease());

@@ -1,6 +1,7 @@
 package io.ringkv.server.upkeep;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.server.lock.LockMode;
 import io.ringkv.server.lock.LockQueue;
@@ -19,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,11 +43,19 @@ final class ExpiryUpkeep {
 
     private static final long LOCK_WAIT_MILLIS = 2_000;
 
+    /** A single key goes at the first check after its deadline. Keys that expire all the time share an entry for this long. */
+    private static final long GATHER_MILLIS = 150;
+
+    /** How far the wall-clock time of an entry that is not applied yet may lie in the past. A full scan finds the others. */
+    private static final long IN_FLIGHT_MILLIS = 1_000;
+
     /** The internal keys that wait in the lock queue. */
     private final Set<ByteString> queued = ConcurrentHashMap.newKeySet();
 
     private final Executor thread;
     private long earliestDeadline;
+    private long earliestWallClock = ExpiryTime.ofWallClock(0);
+    private long pausedUntilMillis;
     private long fullScanMillis;
 
     /**
@@ -63,13 +73,14 @@ final class ExpiryUpkeep {
     /** Shard time survives an election only in entries, so an idle shard with deadlines logs some that expire nothing. */
     @Nullable
     CompletableFuture<Boolean> expireDue(LedShard shard) {
-        if (shard.summary().counts().indexEntries() == 0) {
+        if (shard.summary().counts().indexEntries() == 0 || shard.now() < pausedUntilMillis) {
             return null;
         }
         if (shard.now() - fullScanMillis >= TICK_MILLIS) {
             // The query is not isolated from entries, so nothing may depend on it alone.
             fullScanMillis = shard.now();
             earliestDeadline = 0;
+            earliestWallClock = ExpiryTime.ofWallClock(0);
         }
         ExpiryQueries.Deadlines deadlines =
                 shard.reader().queryUnchanging(view -> ExpiryQueries.deadlines(view, earliestDeadline, shard.now()));
@@ -77,20 +88,32 @@ final class ExpiryUpkeep {
         earliestDeadline = shard.meta().frozen()
                 ? 0
                 : Math.min(deadlines.firstDeadline(), shard.meta().shardTimeMillis());
-        if (!deadlines.due().isEmpty()) {
-            return delete(
-                    shard,
-                    deadlines.due().stream()
-                            .map(key -> new Due(key, ByteString.EMPTY))
-                            .toList());
+        List<Due> due = Stream.concat(deadlines.due().stream(), dueByWallClock(shard).stream())
+                .map(key -> new Due(key, ByteString.EMPTY))
+                .toList();
+        if (!due.isEmpty()) {
+            pausedUntilMillis = due.size() < BUSY_DELETIONS ? shard.now() + GATHER_MILLIS : 0;
+            return delete(shard, due);
         }
         long tickMillis = deadlines.firstDeadline() - shard.now() < SOON_MILLIS ? TICK_SOON_MILLIS : TICK_MILLIS;
-        boolean needsTick = deadlines.firstDeadline() != Long.MAX_VALUE
+        boolean needsTick = ExpiryTime.isShardTime(deadlines.firstDeadline())
                 && shard.now() - shard.meta().shardTimeMillis() >= tickMillis;
         return needsTick
                 ? shard.propose(Opcode.EXPIRE_KEYS, ExpireKeysOp.getDefaultInstance())
                         .thenApply(none -> false)
                 : null;
+    }
+
+    /** None during a restore, which verifies the keys that it has loaded. */
+    private List<ByteString> dueByWallClock(LedShard shard) {
+        if (shard.meta().frozen()) {
+            return List.of();
+        }
+        long now = ExpiryTime.ofWallClock(shard.replica().wallTimeMillis());
+        ExpiryQueries.Deadlines deadlines =
+                shard.reader().queryUnchanging(view -> ExpiryQueries.deadlines(view, earliestWallClock, now));
+        earliestWallClock = Math.min(deadlines.firstDeadline(), now - IN_FLIGHT_MILLIS);
+        return deadlines.due();
     }
 
     /** Deletes the keys that are not locked and queues the others. Completes with whether more may be due. */

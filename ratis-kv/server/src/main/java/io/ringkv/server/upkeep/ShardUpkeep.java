@@ -40,6 +40,9 @@ public final class ShardUpkeep implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ShardUpkeep.class);
     private static final long HOLD_MILLIS = 2_000;
 
+    /** Deadlines are checked more often than the rest, because a TTL may be short. */
+    private static final int EXPIRY_MILLIS = 25;
+
     /** One kind of work. A shard has at most one run of each in progress. */
     private interface Task {
         /** Starts a run, which completes with whether more is due at once; null if there is nothing to do. */
@@ -52,6 +55,7 @@ public final class ShardUpkeep implements AutoCloseable {
         final ShardReplica replica;
         final long term;
         final List<Task> tasks;
+        final Task expireDue;
         final Set<Task> running = new HashSet<>();
 
         Leadership(ShardReplica replica) {
@@ -60,11 +64,11 @@ public final class ShardUpkeep implements AutoCloseable {
             TransactionUpkeep transactions = new TransactionUpkeep(calls);
             ExpiryUpkeep expiry = new ExpiryUpkeep(thread);
             LeaseUpkeep leases = new LeaseUpkeep(calls, maps, expiry, thread);
+            this.expireDue = expiry::expireDue;
             Task deleteKeys = leases::deleteKeys;
             this.tasks = List.of(
                     transactions::finishCommitted,
                     transactions::resolveOverdue,
-                    expiry::expireDue,
                     shard -> leases.findEnded(shard, () -> run(this, List.of(deleteKeys))),
                     deleteKeys,
                     new LeaseRightsUpkeep(calls, policies, thread)::enforce,
@@ -109,6 +113,10 @@ public final class ShardUpkeep implements AutoCloseable {
         this.locks = locks;
         this.policies = new RecentPolicies(policies);
         Threads.repeat(thread, this::tick, TICK_MILLIS);
+        Threads.repeat(
+                thread,
+                () -> leaderships.values().forEach(leadership -> run(leadership, List.of(leadership.expireDue))),
+                EXPIRY_MILLIS);
     }
 
     private void tick() {

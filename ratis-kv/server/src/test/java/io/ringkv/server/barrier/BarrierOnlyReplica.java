@@ -48,6 +48,11 @@ abstract class BarrierOnlyReplica implements ShardReplica {
     }
 
     @Override
+    public long wallTimeMillis() {
+        return 0;
+    }
+
+    @Override
     public long shardTimeMillis() {
         throw new AssertionError("The barrier asks for no time.");
     }

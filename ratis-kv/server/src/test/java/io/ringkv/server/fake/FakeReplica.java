@@ -194,6 +194,11 @@ public final class FakeReplica implements ShardReplica {
     }
 
     @Override
+    public long wallTimeMillis() {
+        return 0;
+    }
+
+    @Override
     public long shardTimeMillis() {
         return 1;
     }

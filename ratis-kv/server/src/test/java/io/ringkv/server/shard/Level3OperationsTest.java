@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.GrantOp;
@@ -13,12 +14,16 @@ import io.ringkv.rpc.LeasePosition;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.LeasesResult;
 import io.ringkv.rpc.SetExpiryOp;
+import io.ringkv.rpc.SetTtlClockOp;
 import io.ringkv.rpc.TxnId;
+import io.ringkv.server.proto.ExpireKeysOp;
 import io.ringkv.server.proto.RejectOp;
 import io.ringkv.server.query.ExpiryQueries;
 import io.ringkv.server.shard.expiry.RecentLeases;
+import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class Level3OperationsTest {
@@ -123,5 +128,44 @@ class Level3OperationsTest {
         assertThat(endedSince(first.getPosition(), 1).getEndedList())
                 .hasSize(RecentLeases.CAPACITY)
                 .doesNotContain(lease.getLease());
+    }
+
+    private long expire(long shardMillis, long wallMillis, String key) {
+        shard.fixture.wallTimeMillis = wallMillis;
+        return shard.at(shardMillis)
+                .send(
+                        Opcode.EXPIRE_KEYS,
+                        ExpireKeysOp.newBuilder()
+                                .addKeys(ByteString.copyFrom(InternalKey.data(ByteString.copyFromUtf8(key))))
+                                .build())
+                .number();
+    }
+
+    @Test
+    void eachDeadlineFollowsOnlyItsOwnClock() {
+        Stream.of("shard", "absolute", "wall").forEach(key -> shard.put(key, "v"));
+        shard.fixture.wallTimeMillis = 50_000;
+        shard.send(Opcode.SET_EXPIRY, expiryOf("shard").setTtlMillis(10).build());
+        shard.send(
+                Opcode.SET_EXPIRY,
+                expiryOf("absolute").setDeadlineMillis(50_010).build());
+        shard.send(
+                Opcode.SET_TTL_CLOCK,
+                SetTtlClockOp.newBuilder()
+                        .setWallClock(true)
+                        .setRange(Level2Shard.RING)
+                        .build());
+        shard.send(Opcode.SET_EXPIRY, expiryOf("wall").setTtlMillis(10).build());
+
+        assertThat(ExpiryQueries.deadlines(shard, 0, 999_999).due()).hasSize(1);
+        assertThat(ExpiryQueries.deadlines(shard, ExpiryTime.ofWallClock(0), ExpiryTime.ofWallClock(50_011))
+                        .due())
+                .hasSize(2);
+        assertThat(expire(10, 999_999, "shard")).isZero();
+        assertThat(expire(11, 0, "shard")).isOne();
+        for (String key : List.of("absolute", "wall")) {
+            assertThat(expire(999_999, 50_010, key)).isZero();
+            assertThat(expire(999_999, 50_011, key)).isOne();
+        }
     }
 }

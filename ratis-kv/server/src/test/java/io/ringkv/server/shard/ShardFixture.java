@@ -47,6 +47,7 @@ public final class ShardFixture {
     @Nullable
     ChangedKeys tracked;
 
+    long wallTimeMillis;
     private long shardTimeMillis;
     private int incarnation = 1;
     private int shard = SHARD.value();
@@ -159,7 +160,7 @@ public final class ShardFixture {
 
     /** What was added as one entry, not applied. */
     public byte[] entry() {
-        return encoder.finish(new EntryHeader(1, shard, incarnation, 1, shardTimeMillis, 0, 1));
+        return encoder.finish(new EntryHeader(1, shard, incarnation, 1, shardTimeMillis, wallTimeMillis, 1));
     }
 
     /** Applies what was added, which must be one operation. */

@@ -108,6 +108,7 @@ final class AccessMatrixIT {
             SET_EXPIRY WRITER SetExpiryOp key: 'app/none' ttl_millis: 5000
             SET_EXPIRY ADMIN SetExpiryOp key: 'app/none' lease: '0123456789abcdef'
             FORBID_RENEWAL MEMBER LeaseOp lease: '0123456789abcdef'
+            SET_TTL_CLOCK ADMIN SetTtlClockOp range { }
             LEASES ADMIN LeasesOp ended_since { }
             COMMIT USER FinishOp
             ABORT USER FinishOp

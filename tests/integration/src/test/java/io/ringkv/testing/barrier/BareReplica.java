@@ -124,6 +124,11 @@ final class BareReplica implements ShardReplica {
     }
 
     @Override
+    public long wallTimeMillis() {
+        return 0;
+    }
+
+    @Override
     public long shardTimeMillis() {
         throw new AssertionError("The barrier asks for no time.");
     }

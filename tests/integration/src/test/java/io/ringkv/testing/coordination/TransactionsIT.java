@@ -26,6 +26,7 @@ import io.ringkv.client.operation.ShardCalls;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.PrepareOp;
@@ -245,7 +246,7 @@ class TransactionsIT {
 
         assertFails(
                 ErrorCode.TXN_TOO_LARGE,
-                () -> client.transact(tx -> tx.getAll(IntStream.range(0, 1001)
+                () -> client.transact(tx -> tx.getAll(IntStream.range(0, Limits.MAX_TXN_OPERATIONS + 1)
                         .mapToObj(i -> Bytes.utf8("big" + i))
                         .toList())));
         assertFails(

@@ -106,6 +106,11 @@ public abstract class ForwardingReplica implements ShardReplica {
     }
 
     @Override
+    public long wallTimeMillis() {
+        return real.wallTimeMillis();
+    }
+
+    @Override
     public long shardTimeMillis() {
         return real.shardTimeMillis();
     }

@@ -72,7 +72,8 @@ public final class OperationRules {
             case OPERATION_TYPE_AWAIT_LOCK -> key(message(AwaitLockOp.class).getKey(), true, true);
             case OPERATION_TYPE_VERSIONS -> key(message(VersionsOp.class).getKey(), true, false);
             case OPERATION_TYPE_RETAIN -> isPlain(message(RetainOp.class)) ? null : admin();
-            case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE -> admin();
+            case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE, OPERATION_TYPE_SET_TTL_CLOCK ->
+                admin();
             case OPERATION_TYPE_LOAD, OPERATION_TYPE_END_RESTORE, OPERATION_TYPE_SCAN_LOADED -> admin();
             case OPERATION_TYPE_GRANT -> null;
             case OPERATION_TYPE_RENEW, OPERATION_TYPE_REVOKE ->

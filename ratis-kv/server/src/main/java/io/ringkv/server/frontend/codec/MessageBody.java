@@ -31,6 +31,7 @@ import io.ringkv.rpc.PrepareOp;
 import io.ringkv.rpc.RetainOp;
 import io.ringkv.rpc.ScanAtOp;
 import io.ringkv.rpc.SetExpiryOp;
+import io.ringkv.rpc.SetTtlClockOp;
 import io.ringkv.rpc.TxnCheck;
 import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnPart;
@@ -65,6 +66,7 @@ public record MessageBody(
             case OPERATION_TYPE_TXN -> txn(body.parse(TxnOp.parser()), body);
             case OPERATION_TYPE_PREPARE -> prepare(body.parse(PrepareOp.parser()), body);
             case OPERATION_TYPE_COMMIT, OPERATION_TYPE_ABORT -> toShard(body.parse(FinishOp.parser()));
+            case OPERATION_TYPE_SET_TTL_CLOCK -> toShard(body.parse(SetTtlClockOp.parser()));
             case OPERATION_TYPE_DECIDE -> toShard(body.parse(DecideOp.parser()));
             case OPERATION_TYPE_HOLD, OPERATION_TYPE_CUT, OPERATION_TYPE_RELEASE ->
                 toShard(body.parse(HoldOp.parser()));
@@ -78,7 +80,7 @@ public record MessageBody(
             case OPERATION_TYPE_RETAIN -> {
                 RetainOp retain = body.parse(RetainOp.parser());
                 body.require(
-                        Long.compareUnsigned(retain.getSettings().getKeepMillis(), Limits.MAX_TTL_MILLIS) <= 0,
+                        Long.compareUnsigned(retain.getSettings().getKeepMillis(), Limits.MAX_HISTORY_MILLIS) <= 0,
                         "keeps history for more than 365 days");
                 yield toShard(retain);
             }
@@ -131,6 +133,15 @@ public record MessageBody(
         return message instanceof TxnOp txn ? txn.getWritesList() : List.of();
     }
 
+    /** Whether a write has an expiry that servers of feature level 2 do not know. */
+    public boolean needsDeadlines() {
+        return writes().stream()
+                .anyMatch(write -> write.hasDeadlineMillis()
+                        || (write.hasTtlMillis()
+                                && (write.getTtlMillis() < Limits.LEVEL_2_MIN_TTL_MILLIS
+                                        || write.getTtlMillis() > Limits.LEVEL_2_MAX_TTL_MILLIS)));
+    }
+
     private static MessageBody claim(ClaimOp claim) {
         LimitChecks.checkTransaction(claim.getSharedCount() + claim.getExclusiveCount(), 0, 0);
         claim.getSharedList().forEach(key -> LimitChecks.checkKeyLength(key.size()));
@@ -141,6 +152,8 @@ public record MessageBody(
     private static MessageBody setExpiry(SetExpiryOp set, Source body) {
         if (set.hasTtlMillis()) {
             LimitChecks.checkTtlMillis(set.getTtlMillis());
+        } else if (set.hasDeadlineMillis()) {
+            LimitChecks.checkTtlMillis(set.getDeadlineMillis());
         } else if (set.hasLease()) {
             body.checkLease(set.getLease());
         }
@@ -218,6 +231,8 @@ public record MessageBody(
                     item.getCompareAndSet().getValue().size()));
             if (write.hasTtlMillis()) {
                 LimitChecks.checkTtlMillis(write.getTtlMillis());
+            } else if (write.hasDeadlineMillis()) {
+                LimitChecks.checkTtlMillis(write.getDeadlineMillis());
             } else if (write.hasLease()) {
                 body.checkLease(write.getLease());
             }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.AwaitLockResult;
@@ -217,7 +218,13 @@ final class StoreRead {
                                 new ReadResultWriter(
                                         List.of(stored), read.body().valueWanted(stored.modRevision()), null),
                                 revision)
-                        .withNumber(stored.expiresAt() == 0 ? 0 : read.replica().shardTimeMillis());
+                        .withNumber(
+                                stored.expiresAt() == 0
+                                        ? 0
+                                        : ExpiryTime.now(
+                                                stored.expiresAt(),
+                                                read.replica().shardTimeMillis(),
+                                                read.replica().wallTimeMillis()));
     }
 
     private static Found multiGet(OperationBody body, @Nullable List<@Nullable StoredRecord> stored) {

@@ -3,7 +3,6 @@ package io.ringkv.server.replica.instruction;
 import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.Token;
-import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.TokenRange;
 import io.ringkv.server.log.LogFormat;
 import io.ringkv.server.memory.MemoryBudget;
@@ -14,7 +13,7 @@ import io.ringkv.server.replica.ledger.LedgerEntry;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The steps shared by creating an initial replica and preparing a joining one. */
@@ -23,8 +22,7 @@ public final class NewReplicas {
     private final HostedReplicas replicas;
     private final ReplicaOpener opener;
     private final MemoryBudget memory;
-    private final NanoClock clock;
-    private final Executor control;
+    private final Function<LedgerEntry, HostedReplica> factory;
 
     /** The groups that were refused since the last replica was admitted. */
     private final Set<GroupId> refused = new HashSet<>();
@@ -34,14 +32,12 @@ public final class NewReplicas {
             HostedReplicas replicas,
             ReplicaOpener opener,
             MemoryBudget memory,
-            NanoClock clock,
-            Executor control) {
+            Function<LedgerEntry, HostedReplica> factory) {
         this.ledger = ledger;
         this.replicas = replicas;
         this.opener = opener;
         this.memory = memory;
-        this.clock = clock;
-        this.control = control;
+        this.factory = factory;
     }
 
     /**
@@ -116,7 +112,7 @@ public final class NewReplicas {
         if (former != null) {
             replicas.remove(former);
         }
-        HostedReplica replica = new HostedReplica(entry, clock, control);
+        HostedReplica replica = factory.apply(entry);
         replicas.add(replica);
         opener.open(replica);
     }

@@ -4,7 +4,9 @@ import com.google.protobuf.ByteString;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.Opcode;
+import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.Entry;
@@ -12,6 +14,7 @@ import io.ringkv.rpc.GrantOp;
 import io.ringkv.rpc.LeaseOp;
 import io.ringkv.rpc.PutOp;
 import io.ringkv.rpc.SetExpiryOp;
+import io.ringkv.rpc.SetTtlClockOp;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
@@ -150,6 +153,8 @@ public final class ExpiryOperations {
                         .setPut(PutOp.newBuilder().setKey(entry.getKey()).setValue(entry.getValue())));
         if (operation.hasTtlMillis()) {
             write.setTtlMillis(operation.getTtlMillis());
+        } else if (operation.hasDeadlineMillis()) {
+            write.setDeadlineMillis(operation.getDeadlineMillis());
         } else if (operation.hasLease()) {
             write.setLease(operation.getLease());
         } else if (entry.getExpiresAt() == 0 && entry.getLease().isEmpty()) {
@@ -159,6 +164,15 @@ public final class ExpiryOperations {
         return rewrittenBytes > REWRITTEN_BYTES_MAX
                 ? OperationOutcome.of(ErrorCode.OVERLOADED)
                 : new StagedWrites(changes, List.of(write.build())).apply();
+    }
+
+    /** Applies SET_TTL_CLOCK. */
+    public OperationOutcome setClock(SetTtlClockOp operation) {
+        if (!changes.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
+            return OperationOutcome.of(ErrorCode.RANGE_CHANGED);
+        }
+        changes.setControl(changes.state().control().toBuilder().setWallClockTtls(operation.getWallClock()));
+        return OperationOutcome.ok(0, 0);
     }
 
     /** Deletes those of the keys and leases that have expired. The reply's number counts them. */
@@ -191,7 +205,7 @@ public final class ExpiryOperations {
 
     private boolean mayExpire(byte[] key, DataRecord record, Set<ByteString> ended) {
         boolean isDue = record.expiresAt() != 0
-                ? record.expiresAt() < changes.now()
+                ? record.expiresAt() < ExpiryTime.now(record.expiresAt(), changes.now(), changes.wallTimeMillis())
                 : !record.lease().isEmpty() && ended.contains(record.lease());
         return isDue
                 && changes.owns(key)
