@@ -61,6 +61,7 @@
     <test.defaultTimeout>5 m</test.defaultTimeout>
 
     <archunit.version>1.5.0</archunit.version>
+    <asm.version>9.10.1</asm.version>
     <assertj.version>3.27.7</assertj.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <eclipse-collections.version>10.4.0</eclipse-collections.version>
@@ -79,6 +80,7 @@
     <kotlin.version>1.9.25</kotlin.version>
     <lettuce.version>7.9.0.RELEASE</lettuce.version>
     <logback.version>1.5.38</logback.version>
+    <luaj.version>3.0.1</luaj.version>
     <lz4.version>1.14.1</lz4.version>
     <mapdb.version>3.1.0</mapdb.version>
     <micrometer.version>1.17.2</micrometer.version>
@@ -92,6 +94,7 @@
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <slf4j.version>2.0.20</slf4j.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
+    <spring-data.version>4.1.3</spring-data.version>
   </properties>
 
   <dependencyManagement>
@@ -333,6 +336,16 @@
         <version>${jspecify.version}</version>
       </dependency>
       <dependency>
+        <groupId>org.luaj</groupId>
+        <artifactId>luaj-jse</artifactId>
+        <version>${luaj.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.ow2.asm</groupId>
+        <artifactId>asm</artifactId>
+        <version>${asm.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.mapdb</groupId>
         <artifactId>mapdb</artifactId>
         <version>${mapdb.version}</version>
@@ -346,6 +359,11 @@
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>
         <version>${snakeyaml-engine.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.springframework.data</groupId>
+        <artifactId>spring-data-redis</artifactId>
+        <version>${spring-data.version}</version>
       </dependency>
       <dependency>
         <groupId>redis.clients</groupId>

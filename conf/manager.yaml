@@ -223,10 +223,29 @@
 # Environment: RINGKV_RESP_PORT
 #resp.port: off
 
+# With connection, all Redis commands of a connection take effect in order. With key, only those
+# that have a common key do, so another client can see a later command first.
+# Value: one of connection, key
+# Environment: RINGKV_RESP_ORDER
+#resp.order: connection
+
+# Redis database numbers and the prefixes of their keys, such as 1=cache/,2=sessions/. Database 0 is
+# the whole cluster unless it is listed. Give all processes the same value.
+# Value: a list of NUMBER=PREFIX
+# Environment: RINGKV_RESP_DATABASES
+#resp.databases: ""
+
+# Whether FLUSHDB and FLUSHALL may delete all keys of the cluster, which they would while database 0
+# has no prefix.
+# Value: one of refuse, allow
+# Environment: RINGKV_RESP_FLUSH_ALL
+#resp.flush-all: refuse
+
 # ---- general ----
 
-# Maximum number of unanswered requests of a Redis or JSON lines connection. Those with a common key
-# take effect in order, and the others concurrently. With 1, all take effect in order.
+# Maximum number of unanswered requests of a JSON lines connection, or of a Redis connection with
+# resp.order: key. Those with a common key take effect in order, and the others concurrently. With
+# 1, all take effect in order.
 # Too small: pipelining is slow
 # Too large: one connection can delay the others
 # Value: a whole number, 1 to 1024; in requests

@@ -5,11 +5,13 @@ import io.ringkv.auth.Caller;
 import io.ringkv.auth.MemberClient;
 import io.ringkv.auth.SignIn;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.common.shardmap.ServerState;
 import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.api.JsonLinesProtocol;
 import io.ringkv.gateway.http.HttpProtocol;
@@ -20,6 +22,7 @@ import io.ringkv.gateway.net.Acceptor;
 import io.ringkv.gateway.net.MemoryLimit;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.resp.RespProtocol;
+import io.ringkv.gateway.script.ScriptSandbox;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.process.tls.ProcessTls;
 import io.ringkv.rpc.support.ChannelCache;
@@ -33,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -61,6 +65,7 @@ public final class Gateway implements AutoCloseable {
     private final Routes routes = new Routes();
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
     private final MemberClient client;
+    private final ScriptSandbox scripts;
 
     /**
      * The process that a gateway belongs to.
@@ -96,6 +101,7 @@ public final class Gateway implements AutoCloseable {
                 new ChannelCache(owner.loops.withAuthorization(signIn::memberAuthorization), CHANNELS_MAX);
         // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
         this.client = new MemberClient("gateway", owner.address, loop, owner.heapBytes, signIn);
+        this.scripts = new ScriptSandbox(owner.heapBytes / HEAP_SHARE, NanoClock.system());
         HttpApi.addTo(routes);
         owner.health.addTo(routes);
     }
@@ -134,7 +140,12 @@ public final class Gateway implements AutoCloseable {
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
         OriginCheck origins = new OriginCheck(hosts);
         Supplier<Protocol> http = () -> new HttpProtocol(routes, origins, newLogin());
-        open("resp", config.resp(), RespProtocol.factory(this::newLogin, InstantSource.system()));
+        IntSupplier level =
+                () -> owner.maps.current().map(ShardMap::activeLevel).orElse(FeatureLevel.HIGHEST);
+        open(
+                "resp",
+                config.resp(),
+                RespProtocol.factory(this::newLogin, config.redis(), InstantSource.system(), level, scripts));
         open("json", config.json(), () -> new JsonLinesProtocol(newLogin()));
         open("http", config.http(), http);
         if (config.http().kind() == PortSetting.Kind.AUTO) {
@@ -220,6 +231,7 @@ public final class Gateway implements AutoCloseable {
     @Override
     public void close() {
         acceptor.close();
+        scripts.close();
         client.close();
         memberChannels.close();
         loop.close();

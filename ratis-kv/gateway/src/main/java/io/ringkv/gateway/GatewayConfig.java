@@ -1,5 +1,6 @@
 package io.ringkv.gateway;
 
+import io.ringkv.gateway.resp.RespConfig;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.SettingTypes;
@@ -14,9 +15,15 @@ import java.util.List;
  * @param resp the port of the Redis protocol
  * @param allowedHosts further names that the header Host may have
  * @param pipelineDepth the most unanswered requests of a connection
+ * @param redis the other settings of the Redis port
  */
 public record GatewayConfig(
-        PortSetting http, PortSetting json, PortSetting resp, List<String> allowedHosts, int pipelineDepth) {
+        PortSetting http,
+        PortSetting json,
+        PortSetting resp,
+        List<String> allowedHosts,
+        int pipelineDepth,
+        RespConfig redis) {
 
     private static final Setting<PortSetting> HTTP_PORT = Setting.of(
             "http.port",
@@ -46,13 +53,15 @@ public record GatewayConfig(
                     "pipeline-depth",
                     SettingTypes.integer(1, 1_024),
                     128,
-                    "Maximum number of unanswered requests of a Redis or JSON lines connection. Those with a common key"
+                    "Maximum number of unanswered requests of a JSON lines connection, or of a Redis connection with resp.order: key. Those with a common key"
                             + " take effect in order, and the others concurrently. With 1, all take effect in order.")
             .withUnit("requests")
             .withEffects("pipelining is slow", "one connection can delay the others");
 
     /** All settings of the gateway. */
-    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, JSON_PORT, RESP_PORT, PIPELINE_DEPTH);
+    public static final Settings SETTINGS = Settings.of(HTTP_PORT, ALLOWED_HOSTS, JSON_PORT, RESP_PORT)
+            .plus(RespConfig.SETTINGS)
+            .plus(Settings.of(PIPELINE_DEPTH));
 
     /** The default of every setting. */
     public static final GatewayConfig DEFAULTS = of(Config.defaults(SETTINGS));
@@ -69,6 +78,7 @@ public record GatewayConfig(
                 config.get(JSON_PORT),
                 config.get(RESP_PORT),
                 config.get(ALLOWED_HOSTS),
-                config.get(PIPELINE_DEPTH));
+                config.get(PIPELINE_DEPTH),
+                RespConfig.of(config));
     }
 }

@@ -146,7 +146,7 @@ final class Fields {
         try {
             return DurationText.parse(WHOLE_NUMBER.matcher(text).matches() ? text + "s" : text);
         } catch (IllegalArgumentException e) {
-            throw invalid(name, "must be a number of seconds or a duration such as 1m30s, of at most 365 days");
+            throw invalid(name, "must be a number of seconds or a duration such as 1m30s, of at most 292 years");
         }
     }
 

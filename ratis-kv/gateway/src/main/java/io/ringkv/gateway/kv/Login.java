@@ -49,7 +49,8 @@ public final class Login {
         return Objects.requireNonNull(channel);
     }
 
-    Executor loop() {
+    /** The event loop of the connection. */
+    public Executor loop() {
         return channel().eventLoop();
     }
 

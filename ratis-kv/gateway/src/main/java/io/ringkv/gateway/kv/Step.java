@@ -3,6 +3,7 @@ package io.ringkv.gateway.kv;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.limit.LimitChecks;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
@@ -12,7 +13,7 @@ import java.util.function.Function;
  * @param reads what it needs to know of them
  * @param action runs again after a conflict, so it may change nothing but the view
  */
-public record Step<T>(List<Bytes> keys, Reads reads, Function<TransactionView, T> action) {
+public record Step<T>(List<Bytes> keys, Reads reads, Function<TransactionView, CompletableFuture<T>> action) {
     /** What is read of a key. Each includes those before it. */
     public enum Reads {
         NOTHING,
@@ -27,8 +28,13 @@ public record Step<T>(List<Bytes> keys, Reads reads, Function<TransactionView, T
         keys.forEach(key -> LimitChecks.checkKeyLength(key.size()));
     }
 
+    /** Returns a step that needs nothing but what it declares. */
+    public static <T> Step<T> on(List<Bytes> keys, Reads reads, Function<TransactionView, T> action) {
+        return new Step<>(keys, reads, action.andThen(CompletableFuture::completedFuture));
+    }
+
     /** Returns a step on one key. */
     public static <T> Step<T> on(Bytes key, Reads reads, Function<TransactionView, T> action) {
-        return new Step<>(List.of(key), reads, action);
+        return on(List.of(key), reads, action);
     }
 }

@@ -25,6 +25,7 @@ import io.ringkv.common.Sha256;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ErrorFamily;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
 import io.ringkv.rpc.ClusterStatus;
@@ -133,13 +134,26 @@ public final class Store {
 
     /** Deletes the keys with a prefix one by one, and returns their number. Needs the rights for all of them. */
     public CompletableFuture<Long> deletePrefix(Bytes prefix, Reservation memory) {
-        byte[] bytes = prefix.toByteArray();
-        login.require(
-                "deletePrefix",
-                rights -> rights.mayReadPrefix(bytes) && rights.mayWritePrefix(bytes),
-                "the rights to read and write all keys with the prefix " + prefix);
+        LimitChecks.checkKeyLength(prefix.size());
+        return deletePrefixes(List.of(prefix), memory);
+    }
+
+    /** Like {@link #deletePrefix}, for one prefix after the other. An empty one stands for all keys. Checks all rights first. */
+    public CompletableFuture<Long> deletePrefixes(List<Bytes> prefixes, Reservation memory) {
+        for (Bytes prefix : prefixes) {
+            byte[] bytes = prefix.toByteArray();
+            login.require(
+                    "deletePrefix",
+                    rights -> rights.mayReadPrefix(bytes) && rights.mayWritePrefix(bytes),
+                    "the rights to read and write all keys with the prefix " + prefix);
+        }
         memory.need(KEY_SCAN_BYTES);
-        return login.client().deletePrefix(prefix).exceptionally(failure -> {
+        CompletableFuture<Long> deleted = login.client().deleteAll(ScanRequest.prefix(prefixes.get(0)));
+        for (Bytes prefix : prefixes.subList(1, prefixes.size())) {
+            deleted = deleted.thenCompose(
+                    sum -> login.client().deleteAll(ScanRequest.prefix(prefix)).thenApply(more -> sum + more));
+        }
+        return deleted.exceptionally(failure -> {
             throw partlyDeleted(failure);
         });
     }

@@ -8,13 +8,16 @@ import io.ringkv.client.KeyValue;
 import io.ringkv.client.Transaction;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.Reservation;
-import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -27,9 +30,15 @@ public final class TransactionView {
     /** The most bytes of values that a transaction reads, and that it returns. */
     private static final int READ_BYTES_MAX = 8 << 20;
 
+    private static final KeyExpiry NEVER = new KeyExpiry(Optional.empty(), Optional.empty());
+
     private final Transaction transaction;
     private final Reservation memory;
-    private final Map<Bytes, Duration> remaining = new HashMap<>();
+    private final Map<Bytes, KeyExpiry> expiries = new HashMap<>();
+    private final Set<Bytes> readValues = new HashSet<>();
+    private final Map<Bytes, Integer> writtenSizes = new HashMap<>();
+    private long readBytes;
+    private long writtenBytes;
     private long returnedBytes;
 
     private TransactionView(Transaction transaction, Reservation memory) {
@@ -40,17 +49,36 @@ public final class TransactionView {
     /** Reads what the steps need, and runs them in order. */
     static <T> CompletableFuture<List<T>> run(Transaction transaction, List<Step<T>> steps, Reservation memory) {
         TransactionView view = new TransactionView(transaction, memory);
-        Set<Bytes> values = keys(steps, Step.Reads.VALUE);
+        List<T> results = new ArrayList<>();
+        CompletableFuture<?> done = view.read(steps);
+        for (Step<T> step : steps) {
+            done = done.thenCompose(earlier -> step.action().apply(view).thenAccept(results::add));
+        }
+        return done.thenApply(last -> results);
+    }
+
+    /** Runs a step that was not known in advance, after reading what is missing for it. */
+    public <T> CompletableFuture<T> run(Step<T> step) {
+        return read(List.of(step)).thenCompose(read -> step.action().apply(this));
+    }
+
+    private <T> CompletableFuture<Void> read(List<Step<T>> steps) {
+        List<Bytes> values =
+                keys(steps, Step.Reads.VALUE).stream().filter(readValues::add).toList();
         List<Bytes> metadata = keys(steps, Step.Reads.METADATA).stream()
-                .filter(key -> !values.contains(key))
+                .filter(key -> !readValues.contains(key))
                 .toList();
-        return CompletableFuture.allOf(transaction.getStored(values, READ_BYTES_MAX), transaction.getMetadata(metadata))
+        CompletableFuture<Void> counted = transaction
+                .getStored(values, READ_BYTES_MAX)
+                .thenAccept(found -> {
+                    found.values().forEach(entry -> readBytes += entry.value().size());
+                    reserve(0);
+                });
+        return CompletableFuture.allOf(counted, transaction.getMetadata(metadata))
                 .thenCompose(read -> CompletableFuture.allOf(keys(steps, Step.Reads.EXPIRY).stream()
-                        .filter(view::exists)
-                        .map(view::readExpiry)
-                        .toArray(CompletableFuture<?>[]::new)))
-                .thenApply(read ->
-                        steps.stream().map(step -> step.action().apply(view)).toList());
+                        .filter(key -> !expiries.containsKey(key) && exists(key))
+                        .map(this::readExpiry)
+                        .toArray(CompletableFuture<?>[]::new)));
     }
 
     private static <T> Set<Bytes> keys(List<Step<T>> steps, Step.Reads atLeast) {
@@ -61,9 +89,7 @@ public final class TransactionView {
     }
 
     private CompletableFuture<Void> readExpiry(Bytes key) {
-        return transaction
-                .expiry(key)
-                .thenAccept(expiry -> expiry.flatMap(KeyExpiry::remaining).ifPresent(left -> remaining.put(key, left)));
+        return transaction.expiry(key).thenAccept(expiry -> expiries.put(key, expiry.orElse(NEVER)));
     }
 
     /** The result of a call that has found its key already read. */
@@ -87,19 +113,38 @@ public final class TransactionView {
 
     /** Returns the value for a reply, and reserves memory for it. Needs VALUE. */
     public Optional<Bytes> get(Bytes key) {
-        Optional<Bytes> value = now(transaction.get(key));
-        returnedBytes += value.map(Bytes::size).orElse(0);
-        if (returnedBytes > READ_BYTES_MAX) {
-            throw new RingKvException(
-                    ErrorCode.FRAME_TOO_LARGE, "The values that are read exceed " + READ_BYTES_MAX + " bytes");
-        }
-        memory.need(returnedBytes);
+        Optional<Bytes> value = peek(key);
+        reserve(value.map(Bytes::size).orElse(0));
         return value;
     }
 
-    /** The time until the key expires; empty if it never does. Needs EXPIRY. */
-    public Optional<Duration> remaining(Bytes key) {
-        return Optional.ofNullable(remaining.get(key));
+    /** Returns a value that does not go into the reply. Needs VALUE. */
+    public Optional<Bytes> peek(Bytes key) {
+        return now(transaction.get(key));
+    }
+
+    /** Reserves memory for so many more bytes of the reply. */
+    public void reserve(int replyBytes) {
+        returnedBytes += replyBytes;
+        long bytes = Math.max(readBytes, returnedBytes);
+        if (bytes > READ_BYTES_MAX) {
+            throw new RingKvException(
+                    ErrorCode.FRAME_TOO_LARGE, "The values that are read exceed " + READ_BYTES_MAX + " bytes");
+        }
+        memory.need(bytes + writtenBytes);
+    }
+
+    /** A short command can write a long value, so the size is checked before the commit. */
+    private void countWrite(Bytes key, int valueBytes) {
+        int size = key.size() + valueBytes;
+        writtenBytes += size - Objects.requireNonNullElse(writtenSizes.put(key, size), 0);
+        LimitChecks.checkTransaction(0, 0, writtenBytes);
+        reserve(0);
+    }
+
+    /** When the key expires. A deadline or lease that this transaction has set comes without the remaining time. Needs EXPIRY. */
+    public KeyExpiry expiry(Bytes key) {
+        return expiries.getOrDefault(key, NEVER);
     }
 
     /** Sets the value and the expiry. */
@@ -109,23 +154,31 @@ public final class TransactionView {
         } else {
             transaction.put(key, value, expiry);
         }
-        remaining.compute(key, (same, former) -> expiry instanceof Expiry.Ttl ttl ? ttl.ttl() : null);
+        countWrite(key, value.size());
+        expiries.put(
+                key,
+                new KeyExpiry(
+                        Optional.ofNullable(expiry instanceof Expiry.Ttl ttl ? ttl.ttl() : null),
+                        Optional.ofNullable(expiry instanceof Expiry.Leased leased ? leased.lease() : null),
+                        Optional.ofNullable(expiry instanceof Expiry.At at ? at.deadline() : null)));
     }
 
     /** Sets only the value. */
     public void putKeepingExpiry(Bytes key, Bytes value) {
         transaction.putKeepingExpiry(key, value);
+        countWrite(key, value.size());
     }
 
     /** Sets only the expiry. Needs VALUE. */
     public void expire(Bytes key, @Nullable Expiry expiry) {
-        now(transaction.get(key)).ifPresent(value -> put(key, value, expiry));
+        peek(key).ifPresent(value -> put(key, value, expiry));
     }
 
     /** Removes the key. */
     public void delete(Bytes key) {
         transaction.delete(key);
-        remaining.remove(key);
+        countWrite(key, 0);
+        expiries.put(key, NEVER);
     }
 
     /** See {@link Transaction#increment}. Needs VALUE. */

@@ -29,6 +29,11 @@ public interface GatewayCall {
         return false;
     }
 
+    /** How many requests it answers. If it fails, each of them gets the refusal. */
+    default int requests() {
+        return 1;
+    }
+
     /** Whether the connection is closed after the reply. */
     default boolean isLast() {
         return false;

@@ -32,6 +32,12 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
 
     private static final int WRITE_BYTES = 64 << 10;
 
+    /** Input that is buffered while earlier requests run. */
+    private static final int READ_AHEAD_BYTES = 64 << 10;
+
+    /** A client that has filled the input buffer and takes no reply for this long is waiting for the gateway to read. */
+    private static final int DEADLOCK_SECONDS = 2;
+
     private final Channel channel;
     private final Protocol protocol;
     private final MemoryLimit memory;
@@ -100,7 +106,7 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         try {
             if (!closing && !protocol.isStreaming()) {
                 inputSeconds = hasPartialRequest() ? inputSeconds : 0;
-                input = input.isReadable() ? input.discardReadBytes() : Unpooled.buffer(bytes.readableBytes());
+                input = input.isReadable() ? input.discardSomeReadBytes() : Unpooled.buffer(bytes.readableBytes());
                 input.writeBytes(bytes);
                 advance();
             }
@@ -158,10 +164,16 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
             pipeline.start();
         }
         account.settle(!pipeline.isEmpty());
-        channel.config().setAutoRead(!inputEnded && (closing || awaitsInput || protocol.isStreaming()));
+        channel.config().setAutoRead(!inputEnded && (closing || awaitsInput || protocol.isStreaming() || readsAhead()));
         if (closing && !isBusy()) {
             linger();
         }
+    }
+
+    private boolean readsAhead() {
+        return protocol.readsAhead()
+                && input.readableBytes() < (isWriting ? memory.pipelineBytesMax() : READ_AHEAD_BYTES)
+                && account.allows(0);
     }
 
     private void decode() {
@@ -264,6 +276,21 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
         inputSeconds += awaitsInput ? 1 : 0;
         if (writeSeconds > STALL_SECONDS || (lingering && ++lingerSeconds > LINGER_SECONDS)) {
             close();
+        } else if (writeSeconds >= DEADLOCK_SECONDS
+                && !closing
+                && !inputEnded
+                && protocol.readsAhead()
+                && input.readableBytes() >= READ_AHEAD_BYTES
+                && !readsAhead()) {
+            refuse(
+                    input.readableBytes() < memory.pipelineBytesMax()
+                            ? memory.refusal()
+                            : RingKvException.builder(ErrorCode.FRAME_TOO_LARGE)
+                                    .sentence(
+                                            "The client has sent more than " + memory.pipelineBytesMax()
+                                                    + " bytes of commands without reading replies; this command and all later ones were not run")
+                                    .advice("Send shorter pipelines")
+                                    .build());
         } else if (memorySeconds > STALL_SECONDS && pipeline.isStalled()) {
             pipeline.refuseFirst(memory.refusal());
         } else if (memorySeconds > STALL_SECONDS) {

@@ -33,6 +33,11 @@ public final class MemoryLimit {
         return usedBytes;
     }
 
+    /** The most input that one connection may buffer for a client that takes no replies. */
+    long pipelineBytesMax() {
+        return Math.min(limitBytes / 2, 64 << 20);
+    }
+
     RingKvException refusal() {
         return RingKvException.builder(ErrorCode.OVERLOADED)
                 .sentence("Other requests and replies fill the gateway's memory limit of " + limitBytes + " bytes")

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -109,7 +110,7 @@ final class Pipeline {
     void refuseFirst(RingKvException reason) {
         Slot first = slots.getFirst();
         first.postponed = false;
-        first.finish(protocol.refusal(reason));
+        first.finish(first.refusal(reason));
     }
 
     /** Drops the calls that have not started. Running ones keep their memory until they end. */
@@ -178,13 +179,22 @@ final class Pipeline {
                 result = CompletableFuture.failedFuture(e);
             }
             var unused = result.whenComplete((encoded, failure) -> {
-                byte[] answer = failure == null ? encoded : protocol.refusal(Failures.of(failure));
+                byte[] answer = failure == null ? encoded : refusal(Failures.of(failure));
                 if (loop.inEventLoop()) {
                     ended(answer);
                 } else {
                     loop.execute(() -> ended(answer));
                 }
             });
+        }
+
+        byte[] refusal(RingKvException reason) {
+            byte[] one = protocol.refusal(reason);
+            ByteBuffer all = ByteBuffer.allocate(call.requests() * one.length);
+            while (all.hasRemaining()) {
+                all.put(one);
+            }
+            return all.array();
         }
 
         private void ended(byte[] answer) {

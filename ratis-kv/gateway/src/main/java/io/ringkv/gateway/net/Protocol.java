@@ -34,6 +34,11 @@ public interface Protocol {
         return false;
     }
 
+    /** Whether its clients may send a whole pipeline before they take a reply, so that input must be buffered. */
+    default boolean readsAhead() {
+        return false;
+    }
+
     /** Called when the connection is closed. */
     default void close() {}
 

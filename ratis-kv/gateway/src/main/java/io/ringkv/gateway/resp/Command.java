@@ -1,23 +1,26 @@
 package io.ringkv.gateway.resp;
 
 import io.ringkv.client.Bytes;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
-import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.net.Failures;
 import java.math.BigInteger;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * The words of a command.
  *
  * @param name its first word, in upper case
  * @param arguments the further words
+ * @param prefix what its database puts before each key
  */
-record Command(String name, List<Bytes> arguments) {
+record Command(String name, List<Bytes> arguments, Bytes prefix) {
+    /** Charged for the objects of a word. */
+    static final int WORD_BYTES = 64;
+
     private static final Pattern INTEGER = Pattern.compile("-?[0-9]{1,19}");
 
     /** A mistake in a command. The message is the error reply, worded as by Redis. */
@@ -35,10 +38,14 @@ record Command(String name, List<Bytes> arguments) {
             super(message, null, false, false);
             this.abortsTransaction = abortsTransaction;
         }
+
+        byte[] reply() {
+            return Resp.error(String.valueOf(getMessage()));
+        }
     }
 
-    static Command of(List<Bytes> words) {
-        return new Command(upperCase(words.get(0)), words.subList(1, words.size()));
+    static Command of(List<Bytes> words, Bytes prefix) {
+        return new Command(upperCase(words.get(0)), words.subList(1, words.size()), prefix);
     }
 
     private static String upperCase(Bytes word) {
@@ -62,20 +69,35 @@ record Command(String name, List<Bytes> arguments) {
     }
 
     Bytes key() {
-        LimitChecks.checkKeyLength(argument(0).size());
-        return argument(0);
+        return key(0);
+    }
+
+    /** An argument as a key of the cluster. */
+    Bytes key(int index) {
+        Bytes key = prefixed(argument(index));
+        LimitChecks.checkKeyLength(key.size());
+        return key;
     }
 
     /** All arguments as keys. */
     List<Bytes> keys() {
-        expect(1, Integer.MAX_VALUE);
-        if (arguments.size() > Limits.MAX_GET_KEYS) {
-            throw new RingKvException(
-                    ErrorCode.BATCH_TOO_MANY_KEYS,
-                    "The command has " + arguments.size() + " keys; the limit is " + Limits.MAX_GET_KEYS);
-        }
-        arguments.forEach(key -> LimitChecks.checkKeyLength(key.size()));
-        return arguments;
+        return IntStream.range(0, expect(1, Integer.MAX_VALUE).arguments.size())
+                .mapToObj(this::key)
+                .toList();
+    }
+
+    Bytes prefixed(Bytes key) {
+        return prefix.isEmpty() ? key : Bytes.wrap(Resp.concat(List.of(prefix.toByteArray(), key.toByteArray())));
+    }
+
+    /** A key of the cluster as the client names it. */
+    Bytes unprefixed(Bytes key) {
+        return prefix.isEmpty() ? key : Bytes.wrap(Arrays.copyOfRange(key.toByteArray(), prefix.size(), key.size()));
+    }
+
+    /** Roughly the heap that these words take. */
+    static long bytesOf(List<Bytes> words) {
+        return words.stream().mapToLong(word -> word.size() + WORD_BYTES).sum() + WORD_BYTES;
     }
 
     /** An argument in upper case. */

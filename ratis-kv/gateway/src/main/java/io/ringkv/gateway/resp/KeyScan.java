@@ -9,6 +9,7 @@ import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Reservation;
+import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -19,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
 /**
- * SCAN and DBSIZE.
+ * The commands that go through all keys of a database: SCAN, KEYS, DBSIZE and FLUSHDB.
  *
  * <p>Clients hold a cursor in a 64-bit or even a floating-point number, which is too small for a key. So the cursor is a
  * 53-bit hash of the next key, and the keys of recent cursors are cached. An unknown cursor, such as one from another
@@ -32,6 +33,7 @@ final class KeyScan {
     private static final int CURSOR_BITS = 53;
     private static final int CACHED_CURSORS = 1_024;
     private static final int COUNT_DEFAULT = 256;
+    private static final int KEYS_BYTES_MAX = 8 << 20;
     private static final Pattern CURSOR = Pattern.compile("[0-9]{1,20}");
 
     private final Login login;
@@ -60,9 +62,47 @@ final class KeyScan {
         command.expect(0, 0);
         return memory -> {
             AtomicLong count = new AtomicLong();
-            return store.visitKeys(ScanRequest.all(), memory, key -> count.incrementAndGet() > 0)
+            return store.visitKeys(ScanRequest.prefix(command.prefix()), memory, key -> count.incrementAndGet() > 0)
                     .thenApply(done -> Resp.integer(count.get()));
         };
+    }
+
+    GatewayCall keys(Command command) {
+        Glob glob = new Glob(command.expect(1, 1).argument(0));
+        return memory -> {
+            ByteArrayOutputStream found = new ByteArrayOutputStream();
+            AtomicLong count = new AtomicLong();
+            return store.visitKeys(ScanRequest.prefix(command.prefixed(glob.prefix())), memory, stored -> {
+                        Bytes key = command.unprefixed(stored);
+                        if (glob.matches(key)) {
+                            found.writeBytes(Resp.bulk(key));
+                            count.incrementAndGet();
+                            memory.need(2L * found.size());
+                        }
+                        return found.size() <= KEYS_BYTES_MAX;
+                    })
+                    .thenApply(done -> found.size() > KEYS_BYTES_MAX
+                            ? Resp.error("ERR the reply of KEYS would exceed " + KEYS_BYTES_MAX + " bytes; use SCAN")
+                            : Resp.concat(List.of(Resp.line("*" + count), found.toByteArray())));
+        };
+    }
+
+    /** FLUSHDB and FLUSHALL, which reply when the keys are gone, also with ASYNC. */
+    GatewayCall flush(Command command, RespConfig config) {
+        if (!command.expect(0, 1).arguments().isEmpty() && !command.option(0).matches("A?SYNC")) {
+            throw new Command.Refusal("ERR syntax error");
+        }
+        List<Bytes> prefixes = command.name().equals("FLUSHDB")
+                ? List.of(command.prefix())
+                : config.databases().containsKey(0L)
+                        ? config.databases().values().stream().map(Bytes::utf8).toList()
+                        : List.of(Bytes.empty());
+        if (prefixes.contains(Bytes.empty()) && !config.allowsFlushAll()) {
+            throw new Command.Refusal(
+                    "ERR " + command.name()
+                            + " would delete all keys of the cluster. Give database 0 a prefix in the setting resp.databases, or set resp.flush-all to allow");
+        }
+        return memory -> store.deletePrefixes(prefixes, memory).thenApply(deleted -> Resp.OK);
     }
 
     GatewayCall scan(Command command) {
@@ -89,11 +129,11 @@ final class KeyScan {
         // A page has one key more than is returned, which becomes the cursor.
         int entries = (int) Math.min(count, Limits.MAX_SCAN_PAGE_ENTRIES - 1) + 1;
         Glob pattern = glob;
-        ScanRequest all = ScanRequest.prefix(glob.prefix()).withKeysOnly(true);
+        ScanRequest all = ScanRequest.prefix(command.prefixed(glob.prefix())).withKeysOnly(true);
         return memory -> startOf(new BigInteger(cursor).longValue(), all, memory)
                 .thenCompose(start ->
                         store.scan(all.withStart(start).withPageEntries(entries).withLimit(entries + 1L), memory))
-                .thenApply(page -> reply(page, pattern));
+                .thenApply(page -> reply(page, pattern, command));
     }
 
     private CompletableFuture<Bytes> startOf(long cursor, ScanRequest all, Reservation memory) {
@@ -115,7 +155,7 @@ final class KeyScan {
         return Math.max(1, Store.hash(key.toByteArray()) >>> (Long.SIZE - CURSOR_BITS));
     }
 
-    private byte[] reply(ScanPage page, Glob glob) {
+    private byte[] reply(ScanPage page, Glob glob, Command command) {
         List<Bytes> keys =
                 new ArrayList<>(page.entries().stream().map(KeyValue::key).toList());
         long cursor = 0;
@@ -127,7 +167,13 @@ final class KeyScan {
                 keysByCursor.remove(keysByCursor.keySet().iterator().next());
             }
         }
-        return reply(cursor, keys.stream().filter(glob::matches).map(Resp::bulk).toList());
+        return reply(
+                cursor,
+                keys.stream()
+                        .map(command::unprefixed)
+                        .filter(glob::matches)
+                        .map(Resp::bulk)
+                        .toList());
     }
 
     private static byte[] reply(long cursor, List<byte[]> keys) {

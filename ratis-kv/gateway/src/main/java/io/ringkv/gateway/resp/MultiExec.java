@@ -22,10 +22,7 @@ import java.util.stream.Stream;
  * commands, and the next command is read only after it.
  */
 final class MultiExec {
-    private static final int QUEUE_BYTES_MAX = 4 << 20;
-
-    /** Charged for the objects of a word. */
-    private static final int WORD_BYTES = 128;
+    private static final int QUEUE_BYTES_MAX = 12 << 20;
 
     /** In place of the revision of a key whose WATCH has failed, so that EXEC does not commit. */
     private static final long UNKNOWN = -1;
@@ -64,7 +61,7 @@ final class MultiExec {
 
     byte[] add(Command command, Step<byte[]> step) {
         if (!aborted) {
-            queueBytes += bytesOf(command.arguments()) + WORD_BYTES;
+            queueBytes += Command.bytesOf(command.arguments());
             queue.add(step);
         }
         if (queue.size() > Limits.MAX_TXN_OPERATIONS || queueBytes > QUEUE_BYTES_MAX) {
@@ -111,7 +108,7 @@ final class MultiExec {
         LimitChecks.checkTransaction(watched.size() + keys.size(), 0, 0);
         missedWatch = missedEarlier;
         keys.forEach(key -> watched.put(key, UNKNOWN));
-        watchedBytes += bytesOf(keys);
+        watchedBytes += Command.bytesOf(keys);
         return memory -> store.metadata(keys).thenApply(found -> {
             keys.forEach(key -> watched.put(key, 0L));
             found.forEach((key, entry) -> watched.put(key, entry.modRevision()));
@@ -131,7 +128,7 @@ final class MultiExec {
         }
         Map<Bytes, Long> expected = Map.copyOf(watched);
         Step<byte[]> check =
-                new Step<>(List.copyOf(expected.keySet()), Step.Reads.METADATA, view -> check(view, expected));
+                Step.on(List.copyOf(expected.keySet()), Step.Reads.METADATA, view -> check(view, expected));
         List<Step<byte[]>> steps =
                 Stream.concat(Stream.of(check), queue.stream()).toList();
         long bytes = heldBytes();
@@ -156,9 +153,5 @@ final class MultiExec {
             }
         });
         return Resp.OK;
-    }
-
-    private static long bytesOf(List<Bytes> words) {
-        return words.stream().mapToLong(word -> word.size() + WORD_BYTES).sum();
     }
 }

@@ -72,7 +72,14 @@ enum Resp {
     }
 
     private static byte[] join(String header, List<byte[]> parts) {
-        byte[] first = line(header);
+        return concat(line(header), parts);
+    }
+
+    static byte[] concat(List<byte[]> parts) {
+        return concat(new byte[0], parts);
+    }
+
+    private static byte[] concat(byte[] first, List<byte[]> parts) {
         ByteBuffer all = ByteBuffer.allocate(first.length
                         + parts.stream().mapToInt(part -> part.length).sum())
                 .put(first);

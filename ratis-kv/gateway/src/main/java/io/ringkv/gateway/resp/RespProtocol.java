@@ -12,24 +12,34 @@ import io.ringkv.gateway.kv.Store;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Protocol;
+import io.ringkv.gateway.script.ScriptSandbox;
 import io.ringkv.rpc.support.Secrets;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The Redis protocol on one connection: the commands that concern the connection, and the choice of all others. */
 public final class RespProtocol implements Protocol {
+    private static final String ON_CONNECTION =
+            "AUTH HELLO QUIT PING ECHO TIME CLIENT SELECT COMMAND CONFIG INFO MULTI EXEC DISCARD UNWATCH SCRIPT";
+
+    private static final Set<String> WITHOUT_DATABASE = Set.of(ON_CONNECTION.split(" "));
+
     /** Only these are carried out. All but AUTH, HELLO and QUIT need a signed-in user while authentication is enabled. */
-    public static final Set<String> COMMANDS = Set.of(("AUTH HELLO QUIT PING ECHO CLIENT SELECT COMMAND CONFIG INFO"
-                    + " MULTI EXEC DISCARD WATCH UNWATCH GET MGET EXISTS SET SETEX PSETEX SETNX MSET MSETNX DEL"
-                    + " INCR DECR INCRBY DECRBY EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST TTL PTTL SCAN DBSIZE")
+    public static final Set<String> COMMANDS = Set.of((ON_CONNECTION
+                    + " WATCH GET MGET EXISTS SET SETEX PSETEX SETNX MSET MSETNX DEL UNLINK TOUCH TYPE RENAME RENAMENX COPY"
+                    + " GETSET GETDEL GETEX STRLEN APPEND GETRANGE SUBSTR SETRANGE INCR DECR INCRBY DECRBY INCRBYFLOAT"
+                    + " EXPIRE PEXPIRE EXPIREAT PEXPIREAT PERSIST TTL PTTL EXPIRETIME PEXPIRETIME"
+                    + " SCAN KEYS DBSIZE FLUSHDB FLUSHALL EVAL EVALSHA EVAL_RO EVALSHA_RO")
             .split(" "));
 
     private static final Set<String> BEFORE_SIGN_IN = Set.of("AUTH", "HELLO", "QUIT");
@@ -41,38 +51,55 @@ public final class RespProtocol implements Protocol {
     private static final String REDIS_VERSION = "7.0.0";
 
     private static final int NAME_BYTES_MAX = 255;
-    private static final Set<String> NOT_QUEUED = Set.of("SCAN", "DBSIZE", "AUTH", "HELLO", "CLIENT");
-    private static final Map<String, String> CONFIGURATION = Map.of("SAVE", "", "APPENDONLY", "yes", "DATABASES", "1");
+    private static final Set<String> NOT_QUEUED =
+            Set.of("SCAN", "KEYS", "DBSIZE", "FLUSHDB", "FLUSHALL", "AUTH", "HELLO", "CLIENT");
 
     private final RespReader reader = new RespReader();
     private final Login login;
     private final StringCommands strings;
     private final KeyScan scans;
     private final MultiExec transaction;
-    private final InstantSource clock;
+    private final OrderedCommands ordered;
+    private final RespConfig config;
+    private final Scripts scripts;
+    private final Ttls ttls;
     private final long id;
     private Resp resp = Resp.V2;
     private Optional<Bytes> name = Optional.empty();
 
-    private RespProtocol(Login login, KeyScan.Cursors cursors, InstantSource clock, long id) {
+    /** The key prefix of the selected database; null after a refused SELECT, which many clients ignore. */
+    private @Nullable Bytes database;
+
+    private RespProtocol(Login login, KeyScan.Cursors cursors, RespConfig config, Scripts scripts, Ttls ttls, long id) {
         Store store = new Store(login);
         this.login = login;
-        this.strings = new StringCommands(store);
+        this.strings = new StringCommands(store, ttls);
         this.transaction = new MultiExec(store);
         this.scans = new KeyScan(login, cursors);
-        this.clock = clock;
+        this.ordered = new OrderedCommands(store, strings, ttls);
+        this.config = config;
+        this.scripts = scripts;
+        this.ttls = ttls;
+        this.database = config.prefixOf(0);
         this.id = id;
     }
 
     /**
      * Returns the source of the protocols for the connections of one port.
      *
-     * @param clock turns the absolute times of commands into TTLs
+     * @param featureLevel that of the cluster
      */
-    public static Supplier<Protocol> factory(Supplier<Login> logins, InstantSource clock) {
+    public static Supplier<Protocol> factory(
+            Supplier<Login> logins,
+            RespConfig config,
+            InstantSource clock,
+            IntSupplier featureLevel,
+            ScriptSandbox sandbox) {
+        Ttls ttls = new Ttls(clock, featureLevel);
+        Scripts scripts = new Scripts(sandbox, ttls);
         KeyScan.Cursors cursors = new KeyScan.Cursors();
         AtomicLong ids = new AtomicLong();
-        return () -> new RespProtocol(logins.get(), cursors, clock, ids.incrementAndGet());
+        return () -> new RespProtocol(logins.get(), cursors, config, scripts, ttls, ids.incrementAndGet());
     }
 
     @Override
@@ -82,15 +109,19 @@ public final class RespProtocol implements Protocol {
 
     @Override
     public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
+        GatewayCall earlier = ordered.nextOfBatch(resp);
+        if (earlier != null) {
+            return earlier;
+        }
         List<Bytes> words = reader.next(input, ended);
         if (words == null) {
             return null;
         }
         try {
-            return words.isEmpty() ? GatewayCall.of(new byte[0]) : callOf(Command.of(words), words.get(0));
+            return words.isEmpty() ? GatewayCall.of(new byte[0]) : callOf(words, input);
         } catch (Command.Refusal e) {
             transaction.refused();
-            return GatewayCall.of(Resp.error(String.valueOf(e.getMessage())));
+            return GatewayCall.of(e.reply());
         } catch (RingKvException e) {
             transaction.refused();
             return GatewayCall.of(refusal(e));
@@ -104,7 +135,12 @@ public final class RespProtocol implements Protocol {
 
     @Override
     public long heldBytes() {
-        return transaction.heldBytes();
+        return transaction.heldBytes() + ordered.heldBytes() + reader.heldBytes();
+    }
+
+    @Override
+    public boolean readsAhead() {
+        return true;
     }
 
     /** Runs when a command is read, which is after any earlier AUTH has ended. */
@@ -125,8 +161,17 @@ public final class RespProtocol implements Protocol {
         }
     }
 
-    private GatewayCall callOf(Command command, Bytes typed) {
+    private GatewayCall callOf(List<Bytes> words, ByteBuf input) {
+        Command command = Command.of(words, Objects.requireNonNullElse(database, Bytes.empty()));
+        Bytes typed = words.get(0);
+        if (command.name().equals("SELECT")) {
+            return GatewayCall.of(select(command, typed));
+        }
         admit(command, typed);
+        if (database == null && !WITHOUT_DATABASE.contains(command.name())) {
+            throw new Command.Refusal(
+                    "ERR no database is selected, because the last SELECT was refused; see the setting resp.databases");
+        }
         return switch (command.name()) {
             case "QUIT" -> GatewayCall.last(Resp.OK);
             case "WATCH" -> transaction.watch(command);
@@ -134,8 +179,26 @@ public final class RespProtocol implements Protocol {
             default ->
                 transaction.isOpen()
                         ? GatewayCall.of(transaction.add(command, queued(command, typed)))
-                        : immediate(command, typed);
+                        : immediate(command, typed, input);
         };
+    }
+
+    private byte[] select(Command command, Bytes typed) {
+        Bytes former = database;
+        database = null;
+        Bytes chosen = config.prefixOf(command.expect(1, 1).integer(0));
+        if (Objects.equals(chosen, former)) {
+            database = former;
+        }
+        admit(command, typed);
+        if (chosen == null) {
+            throw new Command.Refusal(
+                    "ERR DB index is out of range. The setting resp.databases maps databases to key prefixes");
+        } else if (transaction.isOpen() && !chosen.equals(former)) {
+            throw new Command.Refusal("ERR RingKV does not support changing the database inside a transaction");
+        }
+        database = chosen;
+        return transaction.isOpen() ? transaction.add(command, replying(Resp.OK)) : Resp.OK;
     }
 
     private GatewayCall control(Command command) {
@@ -146,23 +209,21 @@ public final class RespProtocol implements Protocol {
         };
     }
 
-    private GatewayCall immediate(Command command, Bytes typed) {
+    private GatewayCall immediate(Command command, Bytes typed, ByteBuf input) {
         return switch (command.name()) {
-            case "GET" -> strings.get(command, resp);
-            case "SET", "SETEX", "PSETEX" -> strings.set(SetCommand.of(command, clock), resp);
-            case "SETNX" -> strings.setIfAbsent(command);
-            case "DEL" -> strings.delete(command);
-            case "INCR", "DECR", "INCRBY", "DECRBY" -> strings.increment(command, CommandSteps.deltaOf(command));
-            case "TTL", "PTTL" -> strings.ttl(command);
-            case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT" -> strings.expire(command, clock);
-            case "PERSIST" -> strings.persist(command);
+            // A script may use keys that it has not declared.
+            case "EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "SCRIPT" ->
+                OrderedCommands.alone(strings.atomically(queued(command, typed)));
+            case "KEYS" -> scans.keys(command);
+            case "FLUSHDB", "FLUSHALL" -> scans.flush(command, config);
             case "AUTH" -> auth(command.expect(1, 2));
             case "HELLO" -> hello(command);
             case "SCAN" -> scans.scan(command);
             case "DBSIZE" -> scans.count(command);
             default -> {
-                Step<byte[]> step = CommandSteps.of(command, resp, clock);
-                yield step == null ? GatewayCall.of(answer(command, typed)) : strings.atomically(step);
+                GatewayCall call =
+                        config.ordered() ? ordered.batch(command, input, resp) : strings.callOf(command, resp);
+                yield call == null ? GatewayCall.of(answer(command, typed)) : call;
             }
         };
     }
@@ -172,18 +233,22 @@ public final class RespProtocol implements Protocol {
             throw new Command.Refusal("ERR Command not allowed inside a transaction");
         }
         try {
-            Step<byte[]> step = CommandSteps.of(command, resp, clock);
+            Step<byte[]> step = switch (command.name()) {
+                case "EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO" -> scripts.eval(command, resp, login.loop());
+                case "SCRIPT" -> scripts.manage(command, login.loop());
+                default -> CommandSteps.of(command, resp, ttls);
+            };
             return step == null ? replying(answer(command, typed)) : step;
         } catch (Command.Refusal e) {
             if (e.abortsTransaction) {
                 throw e;
             }
-            return replying(Resp.error(String.valueOf(e.getMessage())));
+            return replying(e.reply());
         }
     }
 
     private static Step<byte[]> replying(byte[] reply) {
-        return new Step<>(List.of(), Step.Reads.NOTHING, view -> reply);
+        return Step.on(List.of(), Step.Reads.NOTHING, view -> reply);
     }
 
     /** Answers a command that needs no data. */
@@ -193,8 +258,7 @@ public final class RespProtocol implements Protocol {
                 command.expect(0, 1).arguments().isEmpty() ? Resp.line("+PONG") : Resp.bulk(command.argument(0));
             case "ECHO" -> Resp.bulk(command.expect(1, 1).argument(0));
             case "CLIENT" -> client(command.expect(1, 3));
-            case "SELECT" ->
-                command.expect(1, 1).integer(0) == 0 ? Resp.OK : Resp.error("ERR DB index is out of range");
+            case "TIME" -> ttls.time();
             case "COMMAND" -> describeCommands(command);
             case "CONFIG" -> configuration(command.expect(1, Integer.MAX_VALUE));
             case "INFO" ->
@@ -211,7 +275,7 @@ public final class RespProtocol implements Protocol {
     private static Command.Refusal unknown(Bytes typed) {
         return new Command.Refusal(
                 "ERR unknown command " + Failures.quoted(typed.toUtf8())
-                        + ", RingKV supports strings, counters, expiry and transactions; see docs/reference/redis.md",
+                        + ", RingKV supports strings, counters, expiry, transactions and scripts, but no lists, sets, hashes, streams or pub/sub; see docs/reference/redis.md",
                 true);
     }
 
@@ -323,7 +387,14 @@ public final class RespProtocol implements Protocol {
         if (!command.option(0).equals("GET")) {
             throw command.unsupported(0);
         }
-        String value = CONFIGURATION.get(command.option(1));
+        String value = Map.of(
+                        "SAVE",
+                        "",
+                        "APPENDONLY",
+                        "yes",
+                        "DATABASES",
+                        Long.toString(1 + config.databases().keySet().stream().reduce(0L, Math::max)))
+                .get(command.option(1));
         return resp.map(value == null ? List.of() : List.of(Resp.bulk(command.argument(1)), Resp.bulk(value)));
     }
 }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RespReader {
     private static final int LINE_BYTES_MAX = 64 << 10;
-    private static final int ARGUMENTS_MAX = 4_096;
+    private static final int ARGUMENTS_MAX = 200_000;
     private static final int COMMAND_BYTES_MAX = 4 << 20;
     private static final Pattern LENGTH = Pattern.compile("[*$][0-9]{1,18}");
 
@@ -59,6 +59,11 @@ final class RespReader {
         List<Bytes> command = words;
         words = new ArrayList<>();
         return command;
+    }
+
+    /** What the words of an incomplete command take beside their bytes. */
+    long heldBytes() {
+        return (long) words.size() * Command.WORD_BYTES;
     }
 
     private boolean readWord(ByteBuf input) {

@@ -4,13 +4,12 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
 import io.ringkv.gateway.kv.Step;
 import io.ringkv.gateway.kv.Write;
-import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
 /**
- * A SET, SETEX or PSETEX.
+ * A SET, SETEX, PSETEX or GETSET.
  *
  * @param write the key, the value and any TTL
  * @param ifAbsent NX
@@ -22,42 +21,45 @@ import java.util.Set;
 record SetCommand(
         Write write, boolean ifAbsent, boolean ifPresent, boolean returnsOld, boolean keepsTtl, boolean hasExpired) {
     private static final Set<String> FLAGS = Set.of("NX", "XX", "GET", "KEEPTTL");
-    private static final Set<String> TIMES = Set.of("EX", "PX", "EXAT", "PXAT");
 
-    static SetCommand of(Command command, InstantSource clock) {
-        if (!command.name().equals("SET")) {
+    static SetCommand of(Command command, Ttls ttls) {
+        if (command.name().equals("GETSET")) {
+            return new SetCommand(
+                    Write.put(command.expect(2, 2).key(), command.argument(1)), false, false, true, false, false);
+        } else if (!command.name().equals("SET")) {
             Write write = Write.put(command.expect(3, 3).key(), command.argument(2));
-            Expiry ttl =
-                    Ttls.expiry(Ttls.positiveMillis(command, 1, command.name().equals("SETEX")));
+            Expiry ttl = ttls.option(command, 1, command.name().equals("SETEX") ? "EX" : "PX");
             return new SetCommand(write.expiring(ttl), false, false, false, false, false);
         }
         Write write = Write.put(command.expect(2, Integer.MAX_VALUE).key(), command.argument(1));
         Set<String> options = new HashSet<>();
         String unit = "";
-        long millis = 0;
+        int timeAt = 0;
         int at = 2;
         while (at < command.arguments().size()) {
             String option = command.option(at++);
-            if (TIMES.contains(option) && (unit.isEmpty() || unit.equals(option))) {
+            if (Ttls.UNITS.contains(option) && (unit.isEmpty() || unit.equals(option))) {
                 unit = option;
-                millis = Ttls.positiveMillis(command, at++, unit.startsWith("EX"));
+                timeAt = at++;
             } else if (FLAGS.contains(option)) {
                 options.add(option);
             } else {
-                throw TIMES.contains(option) ? new Command.Refusal("ERR syntax error") : command.unsupported(at - 1);
+                throw Ttls.UNITS.contains(option)
+                        ? new Command.Refusal("ERR syntax error")
+                        : command.unsupported(at - 1);
             }
         }
         if (options.containsAll(Set.of("NX", "XX")) || (options.contains("KEEPTTL") && !unit.isEmpty())) {
             throw new Command.Refusal("ERR syntax error");
         }
-        millis -= unit.endsWith("AT") ? clock.millis() : 0;
+        Expiry expiry = unit.isEmpty() ? null : ttls.option(command, timeAt, unit);
         return new SetCommand(
-                millis > 0 ? write.expiring(Ttls.expiry(millis)) : write,
+                write.expiring(expiry),
                 options.contains("NX"),
                 options.contains("XX"),
                 options.contains("GET"),
                 options.contains("KEEPTTL"),
-                !unit.isEmpty() && millis <= 0);
+                !unit.isEmpty() && expiry == null);
     }
 
     boolean appliesIf(boolean exists) {

@@ -3,7 +3,6 @@ package io.ringkv.gateway.resp;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expectation;
 import io.ringkv.client.Expiry;
-import io.ringkv.client.KeyExpiry;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.common.error.ErrorCode;
@@ -14,7 +13,6 @@ import io.ringkv.gateway.kv.Write;
 import io.ringkv.gateway.net.Failures;
 import io.ringkv.gateway.net.GatewayCall;
 import io.ringkv.gateway.net.Reservation;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -41,6 +39,7 @@ final class StringCommands {
     private static final ReadOptions WITHOUT_VALUE = ReadOptions.defaults().withMetadataOnly(true);
 
     private final Store store;
+    private final Ttls ttls;
 
     private record KeysCall(List<Bytes> keys, GatewayCall call) implements GatewayCall {
         @Override
@@ -65,11 +64,31 @@ final class StringCommands {
         }
     }
 
-    StringCommands(Store store) {
+    StringCommands(Store store, Ttls ttls) {
+        this.ttls = ttls;
         this.store = store;
     }
 
-    GatewayCall get(Command command, Resp resp) {
+    /** Returns the cheapest call for a command outside of a transaction; null unless it is a command on keys. */
+    @Nullable
+    GatewayCall callOf(Command command, Resp resp) {
+        return switch (command.name()) {
+            case "GET" -> get(command, resp);
+            case "SET", "SETEX", "PSETEX", "GETSET" -> set(SetCommand.of(command, ttls), resp);
+            case "SETNX" -> setIfAbsent(command);
+            case "DEL", "UNLINK" -> delete(command);
+            case "INCR", "DECR", "INCRBY", "DECRBY" -> increment(command, CommandSteps.deltaOf(command));
+            case "TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME" -> ttl(command);
+            case "EXPIRE", "PEXPIRE", "EXPIREAT", "PEXPIREAT" -> expire(command);
+            case "PERSIST" -> persist(command);
+            default -> {
+                Step<byte[]> step = CommandSteps.of(command, resp, ttls);
+                yield step == null ? null : atomically(step);
+            }
+        };
+    }
+
+    private GatewayCall get(Command command, Resp resp) {
         return new Get(command.expect(1, 1).key(), resp);
     }
 
@@ -80,7 +99,7 @@ final class StringCommands {
                 memory -> store.transact(List.of(step), null, memory).thenApply(replies -> replies.get(0)));
     }
 
-    GatewayCall set(SetCommand set, Resp resp) {
+    private GatewayCall set(SetCommand set, Resp resp) {
         Write write = set.write();
         List<Bytes> keys = List.of(write.key());
         if (set.keepsTtl() || set.hasExpired()) {
@@ -105,7 +124,7 @@ final class StringCommands {
                 : new KeysCall(keys, memory -> store.write(write).thenApply(written -> Resp.OK));
     }
 
-    GatewayCall setIfAbsent(Command command) {
+    private GatewayCall setIfAbsent(Command command) {
         return create(Write.put(command.expect(2, 2).key(), command.argument(1)), Resp.integer(1), Resp.integer(0));
     }
 
@@ -120,27 +139,24 @@ final class StringCommands {
                 }));
     }
 
-    GatewayCall increment(Command command, long delta) {
+    private GatewayCall increment(Command command, long delta) {
         return new Increment(command.key(), delta);
     }
 
-    GatewayCall ttl(Command command) {
+    private GatewayCall ttl(Command command) {
         Bytes key = command.expect(1, 1).key();
         return new KeysCall(
-                List.of(key),
-                memory -> store.expiry(key)
-                        .thenApply(
-                                found -> Ttls.reply(command, found.isPresent(), found.flatMap(KeyExpiry::remaining))));
+                List.of(key), memory -> store.expiry(key).thenApply(found -> ttls.reply(command, found.orElse(null))));
     }
 
-    GatewayCall expire(Command command, InstantSource clock) {
-        Step<byte[]> step = Ttls.expire(command, clock);
-        long millis = Ttls.millisFromNow(command, clock);
+    private GatewayCall expire(Command command) {
+        Step<byte[]> step = ttls.expire(command);
+        Expiry expiry = ttls.expiryOf(command);
         boolean hasConditions = command.arguments().size() > 2;
-        return hasConditions || millis <= 0 ? atomically(step) : setExpiry(step, Optional.of(Ttls.expiry(millis)));
+        return hasConditions || expiry == null ? atomically(step) : setExpiry(step, Optional.of(expiry));
     }
 
-    GatewayCall persist(Command command) {
+    private GatewayCall persist(Command command) {
         return setExpiry(Ttls.persist(command), Optional.empty());
     }
 
@@ -156,7 +172,7 @@ final class StringCommands {
     }
 
     /** Atomic, unless that exceeds the limits of a transaction or the cluster's feature level has none. */
-    GatewayCall delete(Command command) {
+    private GatewayCall delete(Command command) {
         List<Bytes> keys = command.keys();
         if (keys.size() == 1) {
             return new KeysCall(keys, memory -> deleteEach(keys));

@@ -2,33 +2,76 @@ package io.ringkv.gateway.resp;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.Expiry;
+import io.ringkv.client.KeyExpiry;
+import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.gateway.kv.Step;
+import io.ringkv.gateway.kv.TransactionView;
 import io.ringkv.gateway.net.Failures;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The commands and arguments that concern the time to live. */
 final class Ttls {
     private static final long SECOND_MILLIS = 1_000;
 
-    private Ttls() {}
+    /** The options of SET and GETEX that take a time. */
+    static final Set<String> UNITS = Set.of("EX", "PX", "EXAT", "PXAT");
 
-    /** Rounds up to the shortest TTL that a shard takes. */
-    static Expiry expiry(long millis) {
-        return Expiry.after(Duration.ofMillis(Math.max(Limits.MIN_TTL_MILLIS, millis)));
+    private final InstantSource clock;
+    private final IntSupplier featureLevel;
+
+    Ttls(InstantSource clock, IntSupplier featureLevel) {
+        this.clock = clock;
+        this.featureLevel = featureLevel;
     }
 
-    static long positiveMillis(Command command, int index, boolean inSeconds) {
-        long millis = millis(command, index, inSeconds);
+    /** Null if the time has passed. Below feature level 3, a shard takes only TTLs, of at least a second. */
+    private @Nullable Expiry expiry(long millis, boolean isAbsolute) {
+        long left = Math.max(0, millis) - (isAbsolute ? clock.millis() : 0);
+        if (left <= 0) {
+            return null;
+        } else if (featureLevel.getAsInt() < FeatureLevel.DEADLINES) {
+            return Expiry.after(Duration.ofMillis(Math.max(Limits.LEVEL_2_MIN_TTL_MILLIS, left)));
+        }
+        return isAbsolute ? Expiry.at(Instant.ofEpochMilli(millis)) : Expiry.after(Duration.ofMillis(millis));
+    }
+
+    /** The expiry with which another key ends at the same time; null for none. */
+    @Nullable
+    Expiry copyOf(KeyExpiry source) {
+        return source.lease()
+                .map(Expiry::with)
+                .or(() -> source.deadline().map(Expiry::at))
+                .or(() -> source.remaining().map(left -> expiry(Math.max(1, left.toMillis()), false)))
+                .orElse(null);
+    }
+
+    /** When a key ends, in milliseconds since 1970; {@link Long#MAX_VALUE} for never. */
+    private static long endOf(KeyExpiry expiry, long now) {
+        return expiry.deadline()
+                .map(Instant::toEpochMilli)
+                .or(() -> expiry.remaining().map(left -> now + left.toMillis()))
+                .orElse(expiry.lease().isPresent() ? now : Long.MAX_VALUE);
+    }
+
+    /** Reads the time after one of the {@link #UNITS}; null if it has passed. */
+    @Nullable
+    Expiry option(Command command, int index, String unit) {
+        long millis = millis(command, index, unit.startsWith("EX"));
         if (millis <= 0) {
             throw invalid(command);
         }
-        return millis;
+        return expiry(millis, unit.endsWith("AT"));
     }
 
     private static long millis(Command command, int index, boolean inSeconds) {
@@ -45,29 +88,58 @@ final class Ttls {
     }
 
     /** EXPIRE, PEXPIRE, EXPIREAT and PEXPIREAT. */
-    static Step<byte[]> expire(Command command, InstantSource clock) {
+    Step<byte[]> expire(Command command) {
         Bytes key = command.expect(2, Integer.MAX_VALUE).key();
         Set<String> conditions = conditionsOf(command);
-        long millis = millisFromNow(command, clock);
-        Expiry expiry = expiry(millis);
+        long millis = Math.max(-1, givenMillis(command));
+        Expiry expiry = expiryOf(command);
         return Step.on(key, conditions.isEmpty() ? Step.Reads.VALUE : Step.Reads.EXPIRY, view -> {
-            long left = view.remaining(key).map(Duration::toMillis).orElse(Long.MAX_VALUE);
-            if (!view.exists(key) || !conditions.stream().allMatch(condition -> holds(condition, left, millis))) {
+            long now = clock.millis();
+            long oldEnd = endOf(view.expiry(key), now);
+            long newEnd = millis + (command.name().endsWith("AT") ? 0 : now);
+            if (!view.exists(key) || !conditions.stream().allMatch(condition -> holds(condition, oldEnd, newEnd))) {
                 return Resp.integer(0);
             }
-            if (millis > 0) {
-                view.expire(key, expiry);
-            } else {
-                view.delete(key);
-            }
+            expireOrDelete(view, key, expiry);
             return Resp.integer(1);
         });
     }
 
-    /** The TTL that a command of the EXPIRE family asks for; not positive if it deletes the key. */
-    static long millisFromNow(Command command, InstantSource clock) {
-        long given = Math.max(0, millis(command, 1, !command.name().startsWith("P")));
-        return given - (command.name().endsWith("AT") ? clock.millis() : 0);
+    private static void expireOrDelete(TransactionView view, Bytes key, @Nullable Expiry expiry) {
+        if (expiry != null) {
+            view.expire(key, expiry);
+        } else if (view.exists(key)) {
+            view.delete(key);
+        }
+    }
+
+    /** What a command of the EXPIRE family asks for; null if it deletes the key. */
+    @Nullable
+    Expiry expiryOf(Command command) {
+        return expiry(givenMillis(command), command.name().endsWith("AT"));
+    }
+
+    private static long givenMillis(Command command) {
+        return millis(command, 1, !command.name().startsWith("P"));
+    }
+
+    Step<byte[]> getAndExpire(Command command, Resp resp) {
+        Bytes key = command.expect(1, Integer.MAX_VALUE).key();
+        int count = command.arguments().size();
+        boolean persists = count == 2 && command.option(1).equals("PERSIST");
+        boolean expires = count == 3 && UNITS.contains(command.option(1));
+        if (count > 1 && !persists && !expires) {
+            throw new Command.Refusal("ERR syntax error");
+        }
+        return Step.on(key, persists ? Step.Reads.EXPIRY : Step.Reads.VALUE, view -> {
+            Optional<Bytes> value = view.get(key);
+            if (persists) {
+                persist(view, key);
+            } else if (expires && value.isPresent()) {
+                expireOrDelete(view, key, option(command, 2, command.option(1)));
+            }
+            return resp.value(value);
+        });
     }
 
     private static Set<String> conditionsOf(Command command) {
@@ -86,36 +158,49 @@ final class Ttls {
         return conditions;
     }
 
-    private static boolean holds(String condition, long leftMillis, long newMillis) {
+    private static boolean holds(String condition, long oldEnd, long newEnd) {
         return switch (condition) {
-            case "NX" -> leftMillis == Long.MAX_VALUE;
-            case "XX" -> leftMillis != Long.MAX_VALUE;
-            case "GT" -> newMillis > leftMillis;
-            default -> newMillis < leftMillis;
+            case "NX" -> oldEnd == Long.MAX_VALUE;
+            case "XX" -> oldEnd != Long.MAX_VALUE;
+            case "GT" -> newEnd > oldEnd;
+            default -> newEnd < oldEnd;
         };
     }
 
     static Step<byte[]> persist(Command command) {
         Bytes key = command.expect(1, 1).key();
-        return Step.on(key, Step.Reads.EXPIRY, view -> {
-            if (view.remaining(key).isEmpty()) {
-                return Resp.integer(0);
-            }
+        return Step.on(key, Step.Reads.EXPIRY, view -> Resp.integer(persist(view, key) ? 1 : 0));
+    }
+
+    private static boolean persist(TransactionView view, Bytes key) {
+        boolean expires = endOf(view.expiry(key), 0) != Long.MAX_VALUE;
+        if (expires) {
             view.expire(key, null);
-            return Resp.integer(1);
-        });
+        }
+        return expires;
     }
 
-    /** TTL and PTTL. */
-    static Step<byte[]> ttl(Command command) {
+    /** TTL, PTTL, EXPIRETIME and PEXPIRETIME. */
+    Step<byte[]> ttl(Command command) {
         Bytes key = command.expect(1, 1).key();
-        return Step.on(key, Step.Reads.EXPIRY, view -> reply(command, view.exists(key), view.remaining(key)));
+        return Step.on(key, Step.Reads.EXPIRY, view -> reply(command, view.exists(key) ? view.expiry(key) : null));
     }
 
-    /** The reply to TTL or PTTL. */
-    static byte[] reply(Command command, boolean exists, Optional<Duration> remaining) {
-        long unit = command.name().equals("TTL") ? SECOND_MILLIS : 1;
-        return Resp.integer(
-                remaining.map(left -> (left.toMillis() + unit / 2) / unit).orElse(exists ? -1L : -2L));
+    /** The reply to one of these, where null stands for an absent key. */
+    byte[] reply(Command command, @Nullable KeyExpiry expiry) {
+        long now = clock.millis();
+        if (expiry == null || endOf(expiry, now) == Long.MAX_VALUE) {
+            return Resp.integer(expiry == null ? -2 : -1);
+        }
+        long millis = Math.max(0, endOf(expiry, now) - (command.name().endsWith("TTL") ? now : 0));
+        long unit = command.name().startsWith("P") ? 1 : SECOND_MILLIS;
+        return Resp.integer((millis + unit / 2) / unit);
+    }
+
+    /** The reply to TIME. */
+    byte[] time() {
+        long micros = ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant());
+        return Resp.array(
+                List.of(Resp.bulk(Long.toString(micros / 1_000_000)), Resp.bulk(Long.toString(micros % 1_000_000))));
     }
 }

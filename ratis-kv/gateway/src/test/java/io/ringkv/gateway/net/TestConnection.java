@@ -88,7 +88,8 @@ public final class TestConnection {
         return untaken.size();
     }
 
-    boolean isReading() {
+    /** Whether the gateway takes more input. */
+    public boolean isReading() {
         return channel.config().isAutoRead();
     }
 

@@ -3,12 +3,17 @@ package io.ringkv.gateway.resp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
+import io.ringkv.common.FeatureLevel;
+import io.ringkv.common.limit.Limits;
+import io.ringkv.gateway.kv.Login;
 import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
+import io.ringkv.gateway.script.ScriptSandbox;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -17,9 +22,52 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class RespProtocolTest {
     private static final Supplier<Protocol> PROTOCOLS =
-            RespProtocol.factory(() -> TestLogins.failing("The command is valid"), InstantSource.fixed(Instant.EPOCH));
+            protocols(() -> TestLogins.failing("The command is valid"), true);
 
     private final TestConnection connection = new TestConnection(PROTOCOLS.get());
+
+    static Supplier<Protocol> protocols(Supplier<Login> logins, boolean ordered) {
+        return RespProtocol.factory(
+                logins,
+                new RespConfig(ordered, Map.of(2L, "two/"), false),
+                InstantSource.fixed(Instant.EPOCH),
+                () -> FeatureLevel.HIGHEST,
+                new ScriptSandbox(1 << 20, () -> 0));
+    }
+
+    @Test
+    void refusesDataCommandsFromARefusedSelectToAValidOne() {
+        assertThat(connection.send("SELECT 1\r\nSET a b\r\nPING\r\nMULTI\r\nSET a b\r\nEXEC\r\n"))
+                .containsSubsequence(
+                        "out of range",
+                        "no database is selected",
+                        "+PONG",
+                        "+OK",
+                        "no database is selected",
+                        "-EXECABORT");
+        assertThat(connection.send("SELECT 2\r\nSET a b\r\n")).containsSubsequence("+OK", "The command is valid");
+    }
+
+    @Test
+    void eachCommandOfABatchGetsItsFailure() {
+        assertThat(connection.send("SET a b\r\n".repeat(5) + "GET\r\nPING\r\n"))
+                .matches("(-ERR STARTING.*\r\n){5}-ERR wrong number.*\r\n\\+PONG\r\n");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"20, false", "40, true"})
+    void buffersAPipelineWhoseClientTakesNoRepliesUpToALimitThatItNames(int megabytes, boolean isRefused) {
+        String echo = "*2\r\n$4\r\nECHO\r\n$1000000\r\n" + "v".repeat(1_000_000) + "\r\n";
+        connection.takeReplies(false);
+        StringBuilder replies = new StringBuilder(connection.send(echo.repeat(megabytes)));
+        assertThat(connection.isReading()).isEqualTo(!isRefused);
+        replies.append(connection.after(2));
+        assertThat(connection.isReading()).isTrue();
+
+        connection.takeReplies(true);
+        assertThat(replies.append(connection.after(0)).toString().replaceAll("v{9,}|\r\n", ""))
+                .matches(isRefused ? "(.1000000){5}-ERR FRAME_TOO_LARGE.* 33554432 bytes.*" : "(.1000000){20}");
+    }
 
     @Test
     void readsACommandThatArrivesByteByByte() {
@@ -44,7 +92,8 @@ class RespProtocolTest {
             SET a b EX 1 PX 1       | -ERR syntax error
             SET a b EX 1 KEEPTTL    | -ERR syntax error
             SET a b PX 1            | The command is valid
-            SETEX a 40000000 b      | TTL_INVALID
+            SETEX a 400000000000 b  | TTL_INVALID
+            FLUSHDB                 | resp.flush-all
             EXPIRE a 9223372036854775807 | -ERR invalid expire time in 'expire' command
             EXPIRE a 1 NX GT        | not compatible
             MSET a b c              | -ERR wrong number of arguments for 'mset' command
@@ -99,7 +148,7 @@ class RespProtocolTest {
     @Test
     void boundsTheQueue() {
         String large = "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1000000\r\n" + "v".repeat(1_000_000) + "\r\n";
-        for (String commands : List.of("GET a\r\n".repeat(1_001), large.repeat(5))) {
+        for (String commands : List.of("GET a\r\n".repeat(Limits.MAX_TXN_OPERATIONS + 1), large.repeat(13))) {
             assertThat(connection.send("MULTI\r\n" + commands + "EXEC\r\n"))
                     .containsSubsequence("+QUEUED", "TXN_TOO_LARGE", "-EXECABORT");
         }

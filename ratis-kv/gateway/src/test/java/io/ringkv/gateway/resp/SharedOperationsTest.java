@@ -14,10 +14,9 @@ import io.ringkv.common.id.ShardId;
 import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.TestConnection;
 import java.lang.reflect.Proxy;
-import java.time.Instant;
-import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
@@ -30,8 +29,7 @@ class SharedOperationsTest {
 
     private final Deque<Runnable> answers = new ArrayDeque<>();
     private final TestConnection connection = new TestConnection(
-            RespProtocol.factory(() -> TestLogins.of(this::client), InstantSource.fixed(Instant.EPOCH))
-                    .get());
+            RespProtocolTest.protocols(() -> TestLogins.of(this::client), false).get());
     private long stored;
     private int operations;
 
@@ -107,5 +105,19 @@ class SharedOperationsTest {
         assertThat(received).hasToString(expected.toString());
         assertThat(stored).isEqualTo(model);
         assertThat(operations).isLessThan(commands);
+    }
+
+    @Test
+    void inConnectionOrderACommandStartsOnlyAfterTheOneBeforeIt() {
+        TestConnection ordered = new TestConnection(RespProtocolTest.protocols(() -> TestLogins.of(this::client), true)
+                .get());
+        ordered.send("SET a 1\r\nGET b\r\n");
+        ordered.send("INCR c\r\nINCR c\r\n");
+
+        for (String replies : List.of("+OK\r\n", "$1\r\n1\r\n", ":2\r\n:3\r\n")) {
+            assertThat(answers).hasSize(1);
+            answers.removeFirst().run();
+            assertThat(ordered.after(0)).isEqualTo(replies);
+        }
     }
 }

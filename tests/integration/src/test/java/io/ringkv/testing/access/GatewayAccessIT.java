@@ -126,6 +126,32 @@ final class GatewayAccessIT {
             DEL       | OWNER   | DEL app/t app/u
             SCAN      | OWNER   | SCAN 0 MATCH app/*
             DBSIZE    | ADMIN   | DBSIZE
+            TIME      | USER    | TIME
+            SCRIPT    | USER    | SCRIPT LOAD ""
+            TYPE      | OWNER   | TYPE app/r
+            TOUCH     | OWNER   | TOUCH app/r
+            UNLINK    | OWNER   | UNLINK app/r
+            GETSET    | OWNER   | GETSET app/r 1
+            GETEX     | OWNER   | GETEX app/r
+            STRLEN    | OWNER   | STRLEN app/r
+            APPEND    | OWNER   | APPEND app/r 1
+            GETRANGE  | OWNER   | GETRANGE app/r 0 1
+            SUBSTR    | OWNER   | SUBSTR app/r 0 1
+            SETRANGE  | OWNER   | SETRANGE app/r 0 1
+            INCRBYFLOAT | OWNER   | INCRBYFLOAT app/r 1
+            EXPIRETIME | OWNER   | EXPIRETIME app/r
+            PEXPIRETIME | OWNER   | PEXPIRETIME app/r
+            COPY      | OWNER   | COPY app/r app/s
+            RENAMENX  | OWNER   | RENAMENX app/r app/s
+            RENAME    | OWNER   | RENAME app/r app/s
+            GETDEL    | OWNER   | GETDEL app/s
+            KEYS      | OWNER   | KEYS app/*
+            EVAL      | OWNER   | EVAL "redis.pcall('del','app/r')" 0
+            EVAL_RO   | OWNER   | EVAL_RO "redis.call('get','app/r')" 0
+            EVALSHA   | OWNER   | EVALSHA da39a3ee5e6b4b0d3255bfef95601890afd80709 1 app/r
+            EVALSHA_RO | OWNER   | EVALSHA_RO da39a3ee5e6b4b0d3255bfef95601890afd80709 1 app/r
+            FLUSHDB   | ADMIN   | FLUSHDB
+            FLUSHALL  | ADMIN   | FLUSHALL
             """;
 
     @TempDir
@@ -159,6 +185,7 @@ final class GatewayAccessIT {
                 .withShards(2)
                 .withDirectory(directory)
                 .withServerSetting("resp.port", "0")
+                .withServerSetting("resp.flush-all", "allow")
                 .withServerSetting("json.port", "0"));
         calls = new Calls(cluster);
         bob = cluster.addUser("bob", "app/");

@@ -7,6 +7,8 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScanArgs;
 import io.lettuce.core.TransactionResult;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.ringkv.client.Bytes;
+import io.ringkv.common.Await;
 import io.ringkv.common.Prerequisites;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.rpc.support.HostPort;
@@ -39,7 +41,11 @@ import redis.clients.jedis.resps.ScanResult;
 
 /** The Redis port with real clients. */
 @Tag("system")
-@RingKvTest(servers = 3, managers = 1, shards = 3, settings = "resp.port=0")
+@RingKvTest(
+        servers = 3,
+        managers = 1,
+        shards = 3,
+        settings = {"resp.port=0", "resp.databases=1=one/,2=two/"})
 final class RedisIT {
     private static final int TIMEOUT_MILLIS = 60_000;
 
@@ -54,6 +60,10 @@ final class RedisIT {
     }
 
     private int port(String server) {
+        return port(cluster, server);
+    }
+
+    static int port(EmbeddedCluster cluster, String server) {
         return HostPort.parse(Objects.requireNonNull(
                         cluster.server(server).gateway().addresses().get("resp")))
                 .port();
@@ -297,7 +307,7 @@ final class RedisIT {
 
     @Test
     void aDelBeyondTheLimitsOfATransactionDeletesAllItsKeys() {
-        String[] keys = IntStream.range(0, 600).mapToObj(i -> "many" + i).toArray(String[]::new);
+        String[] keys = IntStream.range(0, 12_000).mapToObj(i -> "many" + i).toArray(String[]::new);
         jedis.mset(Stream.of(keys).flatMap(key -> Stream.of(key, "v")).toArray(String[]::new));
 
         assertThat(jedis.del(keys)).isEqualTo(keys.length);
@@ -347,9 +357,97 @@ final class RedisIT {
                 .doesNotContainIgnoringCase("error");
     }
 
+    @Test
+    void theNextHolderOfALockSeesTheWritesThatWerePipelinedWithItsRelease() {
+        jedis.set("stock", "0");
+        IntStream.range(0, 6)
+                .mapToObj(client -> CompletableFuture.runAsync(
+                        () -> {
+                            try (Jedis own = connect("s" + (1 + client % 3))) {
+                                for (int round = 0; round < 10; round++) {
+                                    Await.until(() -> own.set(
+                                                    "stock:lock",
+                                                    "",
+                                                    SetParams.setParams().nx())
+                                            != null);
+                                    String next = Long.toString(Long.parseLong(own.get("stock")) + 1);
+                                    try (Pipeline pipeline = own.pipelined()) {
+                                        IntStream.range(0, client).forEach(i -> pipeline.set("stock:" + i, next));
+                                        pipeline.set(
+                                                "stock",
+                                                next,
+                                                SetParams.setParams().keepTtl());
+                                        pipeline.del("stock:lock");
+                                    }
+                                }
+                            }
+                        },
+                        task -> new Thread(task).start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+
+        assertThat(jedis.get("stock")).isEqualTo("60");
+    }
+
+    @Test
+    void aTransactionTakesTenThousandCommands() {
+        jedis.select(2);
+        Transaction multi = jedis.multi();
+        IntStream.range(0, 10_000).forEach(i -> multi.incr("bulk" + i));
+
+        assertThat(multi.exec()).hasSize(10_000).containsOnly(1L);
+        assertThat(jedis.del(jedis.keys("bulk*").toArray(String[]::new))).isEqualTo(10_000);
+    }
+
+    @Test
+    void aDatabaseIsAPrefixForAllCommands() {
+        jedis.set("config", "production");
+        jedis.select(1);
+        jedis.mset("config", "staging", "b", "1");
+        jedis.eval("redis.call('rename', KEYS[1], 'c')", 1, "b");
+
+        assertThat(jedis.keys("*")).containsOnly("config", "c");
+        assertThat(jedis.scan("0", new ScanParams().match("co*")).getResult()).containsOnly("config");
+        assertThat(cluster.client().blocking().get("one/c").entry()).isPresent();
+        assertThatThrownBy(jedis::flushAll).hasMessageContaining("resp.flush-all");
+        jedis.flushDB();
+        assertThat(jedis.dbSize()).isZero();
+        jedis.select(0);
+        assertThat(jedis.get("config")).isEqualTo("production");
+    }
+
+    @Test
+    void aScriptThatExceedsALimitWritesNothing() {
+        assertThatThrownBy(() -> jedis.eval("for i = 1, 9 do redis.pcall('setrange', 'partial' .. i, 1e6, 'x') end"))
+                .hasMessageContaining("TXN_TOO_LARGE");
+
+        assertThat(jedis.exists("partial1")).isFalse();
+    }
+
+    @Test
+    void deadlinesAndChosenTtlsFollowTheWallClock() {
+        jedis.set("deadline", "v", SetParams.setParams().exAt(9_999_999_999L));
+        assertThat(jedis.pexpireTime("deadline")).isEqualTo(9_999_999_999_000L);
+
+        cluster.client().leases().setWallClockTtls(true).join();
+        jedis.expire("deadline", 1_000);
+        assertThat(cluster.client()
+                        .blocking()
+                        .expiry(Bytes.utf8("deadline"))
+                        .orElseThrow()
+                        .deadline())
+                .isPresent();
+        jedis.pexpire("deadline", 1);
+        cluster.client().leases().setWallClockTtls(false).join();
+        Await.until(() -> !jedis.exists("deadline"));
+    }
+
     private static String run(String script) throws IOException, InterruptedException {
-        Process process =
-                new ProcessBuilder("sh", "-c", script).redirectErrorStream(true).start();
+        return run(new ProcessBuilder("sh", "-c", script));
+    }
+
+    static String run(ProcessBuilder program) throws IOException, InterruptedException {
+        Process process = program.redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isZero();
         return output;

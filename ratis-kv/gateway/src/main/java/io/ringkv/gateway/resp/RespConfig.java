@@ -1,0 +1,99 @@
+package io.ringkv.gateway.resp;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.process.config.Config;
+import io.ringkv.process.config.Setting;
+import io.ringkv.process.config.SettingType;
+import io.ringkv.process.config.SettingTypes;
+import io.ringkv.process.config.Settings;
+import java.util.Collections;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The settings of the Redis port, and their values.
+ *
+ * @param ordered whether all commands of a connection take effect in order
+ * @param databases the key prefix of each mapped database
+ * @param allowsFlushAll whether a command may delete all keys of the cluster
+ */
+public record RespConfig(boolean ordered, Map<Long, String> databases, boolean allowsFlushAll) {
+    private static final Setting<String> ORDER = Setting.of(
+            "resp.order",
+            SettingTypes.oneOf("connection", "key"),
+            "connection",
+            "With connection, all Redis commands of a connection take effect in order. With key, only those that have a common key do, so another client can see a later command first.");
+
+    private static final Setting<Map<Long, String>> DATABASES = Setting.of(
+            "resp.databases",
+            new Databases(),
+            Map.of(),
+            "Redis database numbers and the prefixes of their keys, such as 1=cache/,2=sessions/. Database 0 is the whole cluster unless it is listed. Give all processes the same value.");
+
+    private static final Setting<String> FLUSH_ALL = Setting.of(
+            "resp.flush-all",
+            SettingTypes.oneOf("refuse", "allow"),
+            "refuse",
+            "Whether FLUSHDB and FLUSHALL may delete all keys of the cluster, which they would while database 0 has no prefix.");
+
+    /** All settings of the Redis port but its number. */
+    public static final Settings SETTINGS = Settings.of(ORDER, DATABASES, FLUSH_ALL);
+
+    /** Reads the values from a configuration that includes {@link #SETTINGS}. */
+    public static RespConfig of(Config config) {
+        return new RespConfig(
+                config.get(ORDER).equals("connection"),
+                config.get(DATABASES),
+                config.get(FLUSH_ALL).equals("allow"));
+    }
+
+    /** The prefix of a database's keys; null if there is no such database. */
+    @Nullable
+    Bytes prefixOf(long database) {
+        return database == 0 || databases.containsKey(database)
+                ? Bytes.utf8(databases.getOrDefault(database, ""))
+                : null;
+    }
+
+    private static final class Databases implements SettingType<Map<Long, String>> {
+        private static final Pattern ITEM = Pattern.compile("([0-9]{1,9})=(\\S{1,255})");
+
+        @Override
+        public Map<Long, String> parse(String text) {
+            Map<Long, String> prefixes = new TreeMap<>();
+            for (String item : SettingTypes.listOf(SettingTypes.text()).parse(text)) {
+                Matcher parts = ITEM.matcher(item);
+                if (!parts.matches()) {
+                    throw new IllegalArgumentException(Failures.quoted(item) + " is not NUMBER=PREFIX");
+                }
+                String prefix = parts.group(2);
+                if (prefixes.values().stream()
+                        .anyMatch(other -> other.startsWith(prefix) || prefix.startsWith(other))) {
+                    throw new IllegalArgumentException(
+                            "the prefix " + Failures.quoted(prefix) + " overlaps that of another database");
+                }
+                if (prefixes.put(Long.valueOf(parts.group(1)), prefix) != null) {
+                    throw new IllegalArgumentException("database " + parts.group(1) + " is listed twice");
+                }
+            }
+            return Collections.unmodifiableMap(prefixes);
+        }
+
+        @Override
+        public String format(Map<Long, String> prefixes) {
+            return prefixes.entrySet().stream()
+                    .map(each -> each.getKey() + "=" + each.getValue())
+                    .collect(Collectors.joining(","));
+        }
+
+        @Override
+        public String expected() {
+            return "a list of NUMBER=PREFIX";
+        }
+    }
+}

@@ -1,0 +1,161 @@
+package io.ringkv.gateway.resp;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.gateway.kv.Step;
+import io.ringkv.gateway.kv.TransactionView;
+import io.ringkv.gateway.net.Failures;
+import io.ringkv.gateway.script.Script;
+import io.ringkv.gateway.script.ScriptSandbox;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * EVAL, EVALSHA and SCRIPT, with the cached scripts of a port. A script is one step of a transaction, and its commands are further
+ * steps of the same one. Used on the gateway's event loop.
+ */
+final class Scripts {
+    private static final int SCRIPT_BYTES_MAX = 256 << 10;
+    private static final int CACHE_BYTES_MAX = 8 << 20;
+
+    /** Charged for the objects of a cached script. */
+    private static final int ENTRY_BYTES = 256;
+
+    private static final Set<String> READS =
+            Set.of("GET MGET EXISTS TOUCH TYPE STRLEN GETRANGE SUBSTR TTL PTTL EXPIRETIME PEXPIRETIME".split(" "));
+
+    private final ScriptSandbox sandbox;
+    private final Ttls ttls;
+
+    /** By SHA-1, the least recently used first. */
+    private final Map<String, Bytes> cache = new LinkedHashMap<>(16, 0.75f, true);
+
+    private long cacheBytes;
+
+    Scripts(ScriptSandbox sandbox, Ttls ttls) {
+        this.sandbox = sandbox;
+        this.ttls = ttls;
+    }
+
+    /** The declared keys are read in one round trip before the script starts. */
+    Step<byte[]> eval(Command command, Resp resp, Executor loop) {
+        List<Bytes> words = command.expect(2, Integer.MAX_VALUE).arguments();
+        long count = command.integer(1);
+        if (count < 0 || count > words.size() - 2) {
+            throw new Command.Refusal(
+                    "ERR Number of keys can't be " + (count < 0 ? "negative" : "greater than number of args"));
+        }
+        Bytes source =
+                command.name().startsWith("EVALSHA") ? find(words.get(0)) : cache.get(remember(checked(words.get(0))));
+        if (source == null) {
+            throw new Command.Refusal("NOSCRIPT No matching script. Please use EVAL.");
+        }
+        int end = 2 + (int) count;
+        Script script = new Script(
+                source, words.subList(2, end), words.subList(end, words.size()), resp.value(Optional.empty()));
+        List<Bytes> keys = script.keys().stream()
+                .filter(key -> !key.isEmpty())
+                .map(command::prefixed)
+                .toList();
+        return new Step<>(
+                keys,
+                Step.Reads.VALUE,
+                view -> sandbox.run(
+                                script,
+                                called -> CompletableFuture.completedFuture(called)
+                                        .thenComposeAsync(
+                                                each -> call(
+                                                        Command.of(each, command.prefix()),
+                                                        command.name().endsWith("_RO"),
+                                                        view),
+                                                loop))
+                        .whenCompleteAsync((reply, failure) -> view.reserve(failure == null ? reply.length : 0), loop));
+    }
+
+    /** A mistake in the command is a reply, which the script may handle. Any other failure ends the transaction. */
+    private CompletableFuture<byte[]> call(Command command, boolean isReadOnly, TransactionView view) {
+        try {
+            Step<byte[]> step = CommandSteps.of(command, Resp.V2, ttls);
+            if (step == null) {
+                return CompletableFuture.completedFuture(
+                        switch (command.name()) {
+                            case "TIME" -> ttls.time();
+                            case "PING" -> Resp.line("+PONG");
+                            default ->
+                                Resp.error("ERR RingKV does not support the command " + Failures.quoted(command.name())
+                                        + " in scripts");
+                        });
+            } else if (isReadOnly && !READS.contains(command.name())) {
+                throw new Command.Refusal("ERR Write commands are not allowed from read-only scripts.");
+            }
+            return view.run(step);
+        } catch (Command.Refusal e) {
+            return CompletableFuture.completedFuture(e.reply());
+        }
+    }
+
+    /** SCRIPT, as a step that uses no key. */
+    Step<byte[]> manage(Command command, Executor loop) {
+        return switch (command.expect(1, Integer.MAX_VALUE).option(0)) {
+            case "LOAD" -> {
+                Bytes source = checked(command.expect(2, 2).argument(1));
+                yield new Step<>(
+                        List.of(),
+                        Step.Reads.NOTHING,
+                        view -> sandbox.compile(source)
+                                .whenCompleteAsync((error, failure) -> {}, loop)
+                                .thenApply(
+                                        error -> error.map(Resp::error).orElseGet(() -> Resp.bulk(remember(source)))));
+            }
+            case "EXISTS" ->
+                Step.on(
+                        List.of(),
+                        Step.Reads.NOTHING,
+                        view -> Resp.array(command.arguments().stream()
+                                .skip(1)
+                                .map(digest -> Resp.integer(find(digest) == null ? 0 : 1))
+                                .toList()));
+            case "FLUSH" ->
+                Step.on(List.of(), Step.Reads.NOTHING, view -> {
+                    cache.clear();
+                    cacheBytes = 0;
+                    return Resp.OK;
+                });
+            case "KILL" ->
+                throw new Command.Refusal("NOTBUSY A script ends at its time limit, and blocks no other client.");
+            default -> throw command.unsupported(0);
+        };
+    }
+
+    private static Bytes checked(Bytes source) {
+        if (source.size() > SCRIPT_BYTES_MAX) {
+            throw new Command.Refusal(
+                    "ERR the script has " + source.size() + " bytes; the limit is " + SCRIPT_BYTES_MAX);
+        }
+        return source;
+    }
+
+    private @Nullable Bytes find(Bytes digest) {
+        return cache.get(digest.toUtf8().toLowerCase(Locale.ROOT));
+    }
+
+    private String remember(Bytes source) {
+        String digest = Script.sha1(source);
+        Bytes earlier = cache.putIfAbsent(digest, source);
+        if (earlier != null && !earlier.equals(source)) {
+            throw new Command.Refusal("ERR another script has the same SHA-1");
+        }
+        cacheBytes += earlier == null ? source.size() + ENTRY_BYTES : 0;
+        for (Iterator<Bytes> oldest = cache.values().iterator(); cacheBytes > CACHE_BYTES_MAX; oldest.remove()) {
+            cacheBytes -= oldest.next().size() + ENTRY_BYTES;
+        }
+        return digest;
+    }
+}

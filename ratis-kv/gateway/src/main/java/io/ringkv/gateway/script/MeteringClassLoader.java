@@ -1,0 +1,139 @@
+package io.ringkv.gateway.script;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.objectweb.asm.ClassReader;
+import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.ClassWriter;
+import org.objectweb.asm.Label;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
+
+/**
+ * Loads LuaJ, and the code that uses it, with calls to {@link ScriptThread} in every method, loop and array allocation. LuaJ's own
+ * hook counts only Lua instructions, but one call of {@code string.find} or {@code string.rep} can take any time or memory.
+ */
+final class MeteringClassLoader extends ClassLoader {
+    private static final String GLUE = MeteringClassLoader.class.getPackageName() + ".lua.";
+    private static final String METER = Type.getInternalName(ScriptThread.class);
+
+    MeteringClassLoader() {
+        super("scripts", MeteringClassLoader.class.getClassLoader());
+    }
+
+    Interpreter newInterpreter() {
+        try {
+            return loadClass(GLUE + "LuaInterpreter")
+                    .asSubclass(Interpreter.class)
+                    .getConstructor()
+                    .newInstance();
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException("The Lua interpreter cannot be loaded.", e);
+        }
+    }
+
+    @Override
+    protected synchronized Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+        if (!name.startsWith("org.luaj.") && !name.startsWith(GLUE)) {
+            return super.loadClass(name, resolve);
+        }
+        Class<?> loaded = findLoadedClass(name);
+        if (loaded != null) {
+            return loaded;
+        }
+        try (InputStream original = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+            ClassWriter writer = new ClassWriter(ClassWriter.COMPUTE_MAXS);
+            new ClassReader(original).accept(new MeteredClass(writer, name), 0);
+            byte[] metered = writer.toByteArray();
+            return defineClass(name, metered, 0, metered.length);
+        } catch (IOException e) {
+            throw new ClassNotFoundException(name, e);
+        }
+    }
+
+    private static final class MeteredClass extends ClassVisitor {
+        private final String className;
+
+        MeteredClass(ClassVisitor next, String className) {
+            super(Opcodes.ASM9, next);
+            this.className = className;
+        }
+
+        @Override
+        public @Nullable MethodVisitor visitMethod(
+                int access, String name, String descriptor, String signature, String[] exceptions) {
+            MethodVisitor next = super.visitMethod(access, name, descriptor, signature, exceptions);
+            if (!className.equals("org.luaj.vm2.LuaDouble") || !name.equals("tojstring")) {
+                return new MeteredMethod(next);
+            }
+            // LuaJ turns fractions into text with the 7 digits of a float, which would corrupt timestamps.
+            next.visitCode();
+            next.visitVarInsn(Opcodes.ALOAD, 0);
+            next.visitMethodInsn(Opcodes.INVOKEVIRTUAL, "org/luaj/vm2/LuaDouble", "todouble", "()D", false);
+            next.visitMethodInsn(
+                    Opcodes.INVOKESTATIC, GLUE.replace('.', '/') + "LuaText", "number", "(D)Ljava/lang/String;", false);
+            next.visitInsn(Opcodes.ARETURN);
+            next.visitMaxs(0, 0);
+            next.visitEnd();
+            return null;
+        }
+    }
+
+    private static final class MeteredMethod extends MethodVisitor {
+        private final Set<Label> passed = new HashSet<>();
+
+        MeteredMethod(MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+        }
+
+        @Override
+        public void visitCode() {
+            super.visitCode();
+            step();
+        }
+
+        @Override
+        public void visitLabel(Label label) {
+            passed.add(label);
+            super.visitLabel(label);
+        }
+
+        @Override
+        public void visitJumpInsn(int opcode, Label target) {
+            if (passed.contains(target)) {
+                step();
+            }
+            super.visitJumpInsn(opcode, target);
+        }
+
+        @Override
+        public void visitIntInsn(int opcode, int operand) {
+            if (opcode == Opcodes.NEWARRAY) {
+                allocate(operand == Opcodes.T_BYTE ? 1 : Integer.BYTES);
+            }
+            super.visitIntInsn(opcode, operand);
+        }
+
+        @Override
+        public void visitTypeInsn(int opcode, String type) {
+            if (opcode == Opcodes.ANEWARRAY) {
+                allocate(Integer.BYTES);
+            }
+            super.visitTypeInsn(opcode, type);
+        }
+
+        private void step() {
+            super.visitMethodInsn(Opcodes.INVOKESTATIC, METER, "step", "()V", false);
+        }
+
+        private void allocate(int elementBytes) {
+            super.visitInsn(Opcodes.DUP);
+            super.visitIntInsn(Opcodes.BIPUSH, elementBytes);
+            super.visitMethodInsn(Opcodes.INVOKESTATIC, METER, "allocate", "(II)V", false);
+        }
+    }
+}

@@ -1,0 +1,69 @@
+package io.ringkv.gateway.script;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.common.time.NanoClock;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs scripts on threads of their own, so that none delays the event loop. The threads take turns on half of the cores, and share
+ * one memory budget. The interpreter is loaded with the first script. Thread-safe.
+ */
+public final class ScriptSandbox implements AutoCloseable {
+    /** A script keeps its thread while it waits for a key that it has not declared. */
+    static final int THREADS_MAX = 128;
+
+    final long memoryBytes;
+    final NanoClock clock;
+    final AtomicLong allocatedBytes = new AtomicLong();
+    final Semaphore cores = new Semaphore(Math.max(1, Runtime.getRuntime().availableProcessors() / 2), true);
+
+    /** Unlike a thread pool with a queue, it starts a thread only if none is idle. */
+    private final ForkJoinPool threads =
+            new ForkJoinPool(THREADS_MAX, pool -> new ScriptThread(pool, this), null, true);
+
+    private @Nullable Interpreter interpreter;
+
+    /** @param memoryBytes what the scripts that run at one time may allocate together */
+    public ScriptSandbox(long memoryBytes, NanoClock clock) {
+        this.memoryBytes = memoryBytes;
+        this.clock = clock;
+    }
+
+    /** See {@link Interpreter#compile}. */
+    public CompletableFuture<Optional<String>> compile(Bytes source) {
+        return metered(lua -> lua.compile(source));
+    }
+
+    /** See {@link Interpreter#run}. Fails if the script exceeds a limit, or if a command fails. */
+    public CompletableFuture<byte[]> run(Script script, Function<List<Bytes>, CompletableFuture<byte[]>> commands) {
+        return metered(lua -> lua.run(script, words -> ScriptThread.current().await(() -> commands.apply(words))));
+    }
+
+    private <T> CompletableFuture<T> metered(Function<Interpreter, T> work) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    Interpreter lua = interpreter();
+                    return ScriptThread.current().meter(() -> work.apply(lua));
+                },
+                threads);
+    }
+
+    private synchronized Interpreter interpreter() {
+        if (interpreter == null) {
+            interpreter = new MeteringClassLoader().newInterpreter();
+        }
+        return interpreter;
+    }
+
+    @Override
+    public void close() {
+        threads.shutdownNow();
+    }
+}

@@ -1,0 +1,164 @@
+package io.ringkv.gateway.script;
+
+import com.sun.management.ThreadMXBean;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.lang.management.ManagementFactory;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinWorkerThread;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A thread that meters its script. {@link MeteringClassLoader} makes the interpreter call {@link #step} and {@link #allocate}.
+ *
+ * <p>Invariant: once a script has been stopped, every further step throws, so it can neither catch the failure nor return a result.
+ */
+public final class ScriptThread extends ForkJoinWorkerThread {
+    private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    private static final long CPU_SECONDS_MAX = 1;
+    private static final long WALL_SECONDS_MAX = 5;
+    private static final long TURN_NANOS = 2_000_000;
+    private static final int STEPS_PER_CHECK = 4_096;
+    private static final int BYTES_PER_STEP = 32;
+    private static final int SPARE_FRAMES = 1_000;
+
+    private final ScriptSandbox sandbox;
+    private long stepsLeft = Long.MAX_VALUE;
+    private long deadlineNanos;
+    private long cpuDeadlineNanos;
+    private long turnNanos;
+    private long allocatedBefore;
+    private long chargedBytes;
+
+    private @Nullable Throwable failure;
+
+    /** An error, because Lua's pcall catches exceptions. */
+    private static final class Stopped extends Error {
+        private static final long serialVersionUID = 1L;
+
+        Stopped() {
+            super(null, null, false, false);
+        }
+    }
+
+    ScriptThread(ForkJoinPool pool, ScriptSandbox sandbox) {
+        super(pool);
+        this.sandbox = sandbox;
+        setName("ringkv-script");
+    }
+
+    static ScriptThread current() {
+        return (ScriptThread) currentThread();
+    }
+
+    /** Called at the start of each method, and in each round of a loop. */
+    public static void step() {
+        ScriptThread thread = current();
+        if (--thread.stepsLeft < 0) {
+            thread.check(0);
+        }
+    }
+
+    /** Called before an array is created. */
+    public static void allocate(int length, int elementBytes) {
+        ScriptThread thread = current();
+        long bytes = Math.max(0L, length) * elementBytes;
+        thread.stepsLeft -= bytes / BYTES_PER_STEP;
+        if (thread.stepsLeft < 0) {
+            thread.check(bytes);
+        }
+    }
+
+    <T> T meter(Supplier<T> script) {
+        takeTurn();
+        deadlineNanos = turnNanos + TimeUnit.SECONDS.toNanos(WALL_SECONDS_MAX);
+        cpuDeadlineNanos = THREADS.getCurrentThreadCpuTime() + TimeUnit.SECONDS.toNanos(CPU_SECONDS_MAX);
+        allocatedBefore = THREADS.getCurrentThreadAllocatedBytes();
+        stepsLeft = STEPS_PER_CHECK;
+        failure = null;
+        try {
+            return script.get();
+        } catch (Stopped | StackOverflowError e) {
+            throw new CompletionException(failure != null ? failure : exceeded("the depth of the stack"));
+        } finally {
+            charge(0);
+            sandbox.cores.release();
+        }
+    }
+
+    /** Waits for the reply to a command, while another script has the core. */
+    byte[] await(Supplier<CompletableFuture<byte[]>> command) {
+        requireStack(SPARE_FRAMES);
+        CompletableFuture<byte[]> reply = command.get();
+        // Waiting for the future itself would let the pool run another script on this thread.
+        CountDownLatch done = new CountDownLatch(1);
+        var unused = reply.whenComplete((bytes, failed) -> done.countDown());
+        sandbox.cores.release();
+        try {
+            done.await();
+            failure = reply.handle((bytes, failed) -> failed).join();
+        } catch (InterruptedException e) {
+            failure = new RingKvException(ErrorCode.SHUTTING_DOWN, "The process stopped the script");
+        } finally {
+            takeTurn();
+        }
+        check(0);
+        return reply.join();
+    }
+
+    private void check(long moreBytes) {
+        requireStack(SPARE_FRAMES);
+        if (failure == null) {
+            failure = exceededLimit(moreBytes);
+        }
+        stepsLeft = failure == null ? STEPS_PER_CHECK : -1;
+        if (failure != null) {
+            throw new Stopped();
+        }
+        if (sandbox.clock.nanos() - turnNanos > TURN_NANOS) {
+            sandbox.cores.release();
+            takeTurn();
+        }
+    }
+
+    /** A small script is never stopped for what others have allocated. */
+    private @Nullable RingKvException exceededLimit(long moreBytes) {
+        long total = charge(THREADS.getCurrentThreadAllocatedBytes() - allocatedBefore + moreBytes);
+        if (total > sandbox.memoryBytes && chargedBytes > sandbox.memoryBytes / ScriptSandbox.THREADS_MAX) {
+            return exceeded("the " + sandbox.memoryBytes + " bytes of memory that the running scripts may allocate");
+        } else if (THREADS.getCurrentThreadCpuTime() > cpuDeadlineNanos) {
+            return exceeded(CPU_SECONDS_MAX + " s of CPU time");
+        }
+        return sandbox.clock.nanos() - deadlineNanos > 0
+                ? exceeded("the time limit of " + WALL_SECONDS_MAX + " s")
+                : null;
+    }
+
+    /** Overflows now if the stack is nearly full, and not halfway through code that other threads share. */
+    private static int requireStack(int frames) {
+        return frames == 0 ? 0 : 1 + requireStack(frames - 1);
+    }
+
+    private long charge(long bytes) {
+        long more = bytes - chargedBytes;
+        chargedBytes = bytes;
+        return sandbox.allocatedBytes.addAndGet(more);
+    }
+
+    private void takeTurn() {
+        sandbox.cores.acquireUninterruptibly();
+        turnNanos = sandbox.clock.nanos();
+    }
+
+    private static RingKvException exceeded(String limit) {
+        return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
+                .sentence("The script exceeded " + limit + ", and has written nothing")
+                .advice("Split the work into several scripts")
+                .build();
+    }
+}
