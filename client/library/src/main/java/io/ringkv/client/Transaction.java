@@ -94,6 +94,11 @@ public final class Transaction {
 
     /** Reads a key, as changed by this transaction's own writes. Empty if it does not exist. */
     public CompletableFuture<Optional<Bytes>> get(Bytes key) {
+        synchronized (this) {
+            if (knows(key, true)) {
+                return Calls.done(current(key, writes.get(key)).map(KeyValue::value));
+            }
+        }
         return getAll(List.of(key)).thenApply(values -> Optional.ofNullable(values.get(key)));
     }
 
@@ -170,12 +175,19 @@ public final class Transaction {
 
     /** Reads a key unless this transaction has written it. No other write of the transaction falls between the read and the step. */
     private <T> CompletableFuture<T> readThen(Bytes key, boolean withValue, Function<Optional<KeyValue>, T> step) {
-        return fetch(ownWrites(List.of(key)).isEmpty() ? List.of(key) : List.of(), !withValue, Long.MAX_VALUE)
+        return (knows(key, withValue) ? Calls.done(true) : fetch(List.of(key), !withValue, Long.MAX_VALUE))
                 .thenApply(fetched -> {
                     synchronized (this) {
                         return step.apply(current(key, writes.get(key)));
                     }
                 });
+    }
+
+    /** Whether a read of the key needs no request. */
+    private synchronized boolean knows(Bytes key, boolean withValue) {
+        checkRoom(0);
+        Read read = reads.get(key);
+        return (read != null && !(withValue && read.lacksValue)) || writes.containsKey(key);
     }
 
     private Optional<KeyValue> current(Bytes key, @Nullable TxnWrite own) {
@@ -377,6 +389,9 @@ public final class Transaction {
 
     /** Tells later transactions whether claiming a key with the first read is worthwhile. */
     synchronized void noteContention(boolean conflicted) {
+        if (hotKey == null && !conflicted) {
+            return;
+        }
         List<Bytes> modified =
                 reads.keySet().stream().filter(writes::containsKey).toList();
         if (hotKey != null && !modified.equals(List.of(hotKey))) {

@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** A {@link Transaction} whose keys have been read in advance, so that its {@link Step}s need not wait. */
@@ -82,10 +81,13 @@ public final class TransactionView {
     }
 
     private static <T> Set<Bytes> keys(List<Step<T>> steps, Step.Reads atLeast) {
-        return steps.stream()
-                .filter(step -> step.reads().compareTo(atLeast) >= 0)
-                .flatMap(step -> step.keys().stream())
-                .collect(Collectors.toCollection(LinkedHashSet::new));
+        Set<Bytes> keys = new LinkedHashSet<>();
+        for (Step<T> step : steps) {
+            if (step.reads().compareTo(atLeast) >= 0) {
+                keys.addAll(step.keys());
+            }
+        }
+        return keys;
     }
 
     private CompletableFuture<Void> readExpiry(Bytes key) {

@@ -10,6 +10,7 @@ import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.CommitRecord;
 import io.ringkv.server.proto.PartRecord;
 import io.ringkv.server.shard.InternalKey;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
@@ -52,8 +54,8 @@ public final class TransactionTable {
 
     private final Map<byte[], Part> parts = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final Map<byte[], CommitRecord> commits = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final Map<byte[], Long> writers = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
-    private final Map<byte[], Integer> readers = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+    private final Map<ByteBuffer, Long> writers = new ConcurrentHashMap<>();
+    private final Map<ByteBuffer, Integer> readers = new ConcurrentHashMap<>();
     private final NavigableMap<byte[], Long> visible = new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
     private final List<byte[]> released = new ArrayList<>();
     private long bytes;
@@ -95,17 +97,17 @@ public final class TransactionTable {
         }
         for (TxnCheck check : operation.getChecksList()) {
             readers.merge(
-                    InternalKey.data(check.getKey()),
+                    ByteBuffer.wrap(InternalKey.data(check.getKey())),
                     added ? 1 : -1,
                     (count, change) -> count + change == 0 ? null : count + change);
         }
         for (TxnWrite write : operation.getWritesList()) {
             byte[] dataKey = InternalKey.data(TxnMessages.keyOf(write.getItem()));
             if (added) {
-                writers.put(dataKey, record.getPrepareId());
+                writers.put(ByteBuffer.wrap(dataKey), record.getPrepareId());
                 visible.putIfAbsent(dataKey, record.getPrepareId());
             } else {
-                writers.remove(dataKey);
+                writers.remove(ByteBuffer.wrap(dataKey));
                 released.add(dataKey);
             }
         }
@@ -115,18 +117,25 @@ public final class TransactionTable {
     /** Lets readers see the releases of the last entry. Call it once that entry is visible. */
     public void publishReleases() {
         if (!released.isEmpty()) {
-            released.forEach(key -> visible.compute(key, (same, former) -> writers.get(key)));
+            for (byte[] key : released) {
+                Long next = writers.get(ByteBuffer.wrap(key));
+                if (next == null) {
+                    visible.remove(key);
+                } else {
+                    visible.put(key, next);
+                }
+            }
             released.clear();
         }
     }
 
     /** Whether a part has read or written the key, so that nobody else may write it. */
     public boolean isLocked(byte[] dataKey) {
-        return isWriteLocked(dataKey) || readers.containsKey(dataKey);
+        return isWriteLocked(dataKey) || (!readers.isEmpty() && readers.containsKey(ByteBuffer.wrap(dataKey)));
     }
 
     public boolean isWriteLocked(byte[] dataKey) {
-        return writers.containsKey(dataKey);
+        return !writers.isEmpty() && writers.containsKey(ByteBuffer.wrap(dataKey));
     }
 
     /** The estimated heap of all parts and commit records, counting values too. */
