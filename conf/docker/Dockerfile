@@ -16,6 +16,6 @@ RUN --mount=type=bind,target=/package \
 USER 10001:10001
 WORKDIR /var/lib/ringkv
 VOLUME /var/lib/ringkv
-EXPOSE 7400-7403 8400-8403
+EXPOSE 7400-7403 7406-7407 8400-8403
 ENTRYPOINT ["ringkv"]
 CMD ["--help"]

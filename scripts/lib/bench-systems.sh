@@ -15,15 +15,16 @@ cluster_of() { # system, arguments of scripts/cluster
 }
 
 start_ringkv() {
-  local directory=$out/data/$1 shards=() file pid
+  local directory=$out/data/$1 layout=--servers shards=() file pid
   case "$1" in
     ringkv-default) ;;
+    ringkv-nodes) layout=--nodes ;;
     ringkv-baseline) shards=(--shards 2) ;; # the first release has no --auto-split
     ringkv-history) shards=(--shards 2 --auto-split off) ;;
     ringkv-[0-9]*) shards=(--shards "${1#*-}" --auto-split off) ;;
     *) shards=(--shards 6 --auto-split off) ;;
   esac
-  endpoints=$(cluster_of "$1" up --servers 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
+  endpoints=$(cluster_of "$1" up "$layout" 3 "${shards[@]}" --dir "$directory" --base-port "$2" 2>"$out/logs/$1-up.log") \
     || { tail -n 20 "$out/logs/$1-up.log" >&2; fail "$1 did not start"; }
   for file in "$directory"/*/pid; do
     read -r pid _ <"$file"

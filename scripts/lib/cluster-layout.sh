@@ -12,6 +12,7 @@ load_settings() {
     case "$key" in
       BASE_PORT) s_base_port=$value ;;
       SERVERS) s_servers=$value ;;
+      NODES) s_nodes=$value ;;
       MANAGERS) s_managers=$value ;;
       SHARDS) s_shards=$value ;;
       AUTO_SPLIT) s_auto_split=$value ;;
@@ -30,7 +31,7 @@ load_settings() {
     fail "$settings is damaged: it must name BASE_PORT, SERVERS and MANAGERS"
   fi
   s_per_jvm=${s_per_jvm:-1} s_standbys=${s_standbys:-0} s_network=${s_network:-} s_secure=${s_secure:-no} s_auto_split=${s_auto_split:-}
-  s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no} s_instructions=${s_instructions:-no}
+  s_nodes=${s_nodes:-no} s_disks=${s_disks:-no} s_clocks=${s_clocks:-no} s_syncs=${s_syncs:-no} s_instructions=${s_instructions:-no}
   default_timeout
 }
 
@@ -90,7 +91,8 @@ default_per_jvm() {
 first_settings() {
   s_base_port=${base_port:-7400} s_servers=${servers:-3} s_managers=${managers:-3}
   s_shards=$shards s_auto_split=$auto_split s_replication_factor=$replication_factor s_standbys=${standbys:-0}
-  s_per_jvm=${per_jvm:-$(default_per_jvm)}
+  s_per_jvm=${per_jvm:-$(default_per_jvm)} s_nodes=no
+  [ -z "$nodes" ] || s_nodes=yes s_servers=$nodes s_managers=0 s_per_jvm=1
   s_network='' s_secure=$secure s_disks=$disks s_clocks=$clocks s_syncs=$syncs s_instructions=$instructions
   default_timeout
   [ $((s_base_port + 1000 + 10 * (s_managers + s_standbys))) -le 65535 ] || fail "--base-port $s_base_port is too high: manager ports would pass 65535" 2
@@ -109,6 +111,7 @@ first_settings() {
   [ "$networks" = no ] || claim_network
   printf 'BASE_PORT=%s\nSERVERS=%s\nMANAGERS=%s\nSHARDS=%s\nREPLICATION_FACTOR=%s\nPER_JVM=%s\nSTANDBYS=%s\nNETWORK=%s\nDISKS=%s\nCLOCKS=%s\nSYNCS=%s\nINSTRUCTIONS=%s\nSECURE=%s\nAUTO_SPLIT=%s\n' \
     "$s_base_port" "$s_servers" "$s_managers" "$s_shards" "$s_replication_factor" "$s_per_jvm" "$s_standbys" "$s_network" "$s_disks" "$s_clocks" "$s_syncs" "$s_instructions" "$s_secure" "$s_auto_split" >"$settings.new"
+  [ "$s_nodes" = no ] || echo NODES=yes >>"$settings.new"
   mv "$settings.new" "$settings"
 }
 
@@ -121,26 +124,40 @@ server_port() { echo $((s_base_port + 10 * ($1 - 1))); }
 manager_port() { echo $((s_base_port + 1000 + 10 * ($1 - 1))); }
 
 port_of() { # id of a member
-  case "$1" in s*) server_port "${1#s}" ;; m*) manager_port "${1#m}" ;; esac
+  case "$1" in [sn]*) server_port "${1#?}" ;; m*) manager_port "${1#m}" ;; esac
+}
+
+# The letter before the number of a member that stores data.
+server_prefix() { if [ "$s_nodes" = yes ]; then echo n; else echo s; fi; }
+
+addresses_of() { # ids
+  local id list=''
+  for id in "$@"; do list+=${list:+,}$(host_of "$id"):$(port_of "$id"); done
+  echo "$list"
+}
+
+first_addresses() { # prefix, count
+  local k members=()
+  for ((k = 1; k <= $2; k++)); do members+=("$1$k"); done
+  addresses_of "${members[@]}"
 }
 
 manager_addresses() {
-  local k list=''
-  for ((k = 1; k <= s_managers; k++)); do list+=${list:+,}$(host_of "m$k"):$(manager_port "$k"); done
-  echo "$list"
+  if [ "$s_nodes" = yes ]; then first_addresses n $((s_servers < 3 ? 1 : 3)); else first_addresses m "$s_managers"; fi
 }
 
-# Endpoints for clients: the servers first, then all managers; one live one is enough.
+# Endpoints for clients: the servers first, then all managers, or all nodes; one live one is enough.
 endpoints() {
-  local k id list=''
-  for ((k = 1; k <= s_servers && k <= 3; k++)); do list+=${list:+,}$(host_of "s$k"):$(server_port "$k"); done
-  for id in $(all_ids | grep '^m'); do list+=,$(host_of "$id"):$(port_of "$id"); done
-  echo "$list"
+  local managing
+  managing=($(all_ids | grep '^[mn]'))
+  [ "$s_nodes" = yes ] || printf '%s,' "$(first_addresses s $((s_servers < 3 ? s_servers : 3)))"
+  addresses_of "${managing[@]}"
 }
 
 # All members: managers, standbys, the initial servers, and the members that joined later (they have a directory).
 all_ids() {
-  local k path first=$((s_managers + s_standbys))
+  local k path first=$((s_managers + s_standbys)) prefix
+  prefix=$(server_prefix)
   for ((k = 1; k <= first; k++)); do echo "m$k"; done
   for path in "$dir"/m[0-9]*; do
     [ -d "$path" ] || continue
@@ -148,12 +165,12 @@ all_ids() {
     [[ $k != *[!0-9]* ]] || continue # a backup copy, such as m2.bak
     [ "$k" -le "$first" ] || echo "m$k"
   done | sort -k 1.2n
-  for ((k = 1; k <= s_servers; k++)); do echo "s$k"; done
-  for path in "$dir"/s[0-9]*; do
+  for ((k = 1; k <= s_servers; k++)); do echo "$prefix$k"; done
+  for path in "$dir/$prefix"[0-9]*; do
     [ -d "$path" ] || continue
-    k=${path##*/s}
+    k=${path##*/"$prefix"}
     [[ $k != *[!0-9]* ]] || continue # a backup copy, such as s2.bak
-    [ "$k" -le "$s_servers" ] || echo "s$k"
+    [ "$k" -le "$s_servers" ] || echo "$prefix$k"
   done | sort -k 1.2n
 }
 
@@ -195,6 +212,11 @@ name_members() {
   [ ${#ids[@]} -gt 0 ] || fail "$command needs an ID: s1, s2, ..., m1, m2, ..., servers, managers, or all" 2
   named=()
   for id in "${ids[@]}"; do
+    case "$s_nodes:$id" in
+      yes:n[0-9]*) named+=("$id"); continue ;;
+      yes:all | yes:nodes | yes:servers | yes:managers) id=all ;;
+      yes:*) fail "'$id' is not a valid ID in a cluster of nodes (expected n1, n2, ..., or all)" 2 ;;
+    esac
     case "$id" in
       all) named+=($(all_ids)) ;;
       servers) named+=($(all_ids | grep '^s')) ;;

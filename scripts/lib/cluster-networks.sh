@@ -13,7 +13,7 @@ host_of() { # id
   [ -n "${s_network:-}" ] || { echo 127.0.0.1; return 0; }
   case "$1" in
     client) echo "10.77.$s_network.254" ;;
-    s*) echo "10.77.$s_network.${1#s}" ;;
+    [sn]*) echo "10.77.$s_network.${1#?}" ;;
     m*) echo "10.77.$s_network.$((120 + ${1#m}))" ;;
   esac
 }

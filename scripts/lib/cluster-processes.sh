@@ -40,12 +40,23 @@ command_line_of() { # process
   case "$id" in
     m*)
       arguments=(manager --label "$id" --data "$(data_of "$id")" --base-port "$(manager_port "$k")")
-      set_default down-after RINGKV_DOWN_AFTER 10s
-      set_default member.replace-after RINGKV_MEMBER_REPLACE_AFTER 10s
-      # After a cancelled move the manager backs off for ten times this value, by default for the rest of most runs.
-      [ "$s_instructions" = no ] || set_default operation.retry-after RINGKV_OPERATION_RETRY_AFTER 2s
+      shorten_manager_timeouts
       # The initial managers bootstrap the cluster. Later ones, and those that were wiped, join as standbys.
       if [ "$k" -gt "$s_managers" ] || [ -e "$dir/$id/wiped" ]; then arguments+=(--join "$(endpoints)"); fi
+      ;;
+    n*)
+      if [ "${server[0]}" = lab ]; then server[1]=node; else server[0]=node; fi
+      arguments=("${server[@]}" --label "$id" --data "$(data_of "$id")" --base-port "$(server_port "$k")")
+      shorten_manager_timeouts
+      # Nodes that only join form no cluster, so that a restore can bootstrap them.
+      if [ "$k" -gt "$s_servers" ] || [ -n "$restore" ]; then
+        arguments+=(--join "$(endpoints)")
+      else
+        arguments+=(--peers "$(first_addresses n "$s_servers")")
+        [ -z "$s_shards" ] || arguments+=(--initial-shards "$s_shards")
+        [ -z "$s_auto_split" ] || arguments+=(--initial-auto-split "$s_auto_split")
+        [ -z "$s_replication_factor" ] || arguments+=(--initial-replication-factor "$s_replication_factor")
+      fi
       ;;
     s*) arguments=("${server[@]}" --label "$id" --data "$(data_of "$id")" --base-port "$(server_port "$k")" --join "$(manager_addresses)") ;;
     p*)
@@ -61,6 +72,13 @@ command_line_of() { # process
   # A server beside others that have zones must not be the only one without.
   case "$id" in s*) [ "$s_per_jvm" = 1 ] || arguments+=(--zone "$id") ;; esac
   [ "$s_servers" -le 8 ] || slow_down_heartbeats "$id"
+}
+
+shorten_manager_timeouts() { # adds to `arguments`
+  set_default down-after RINGKV_DOWN_AFTER 10s
+  set_default member.replace-after RINGKV_MEMBER_REPLACE_AFTER 10s
+  # After a cancelled move the manager backs off for ten times this value, by default for the rest of most runs.
+  [ "$s_instructions" = no ] || set_default operation.retry-after RINGKV_OPERATION_RETRY_AFTER 2s
 }
 
 # Many servers on one machine get little CPU each, so they send heartbeats less often.
@@ -83,7 +101,7 @@ set_default() { # key, variable, value
 # Servers warn of the settings of managers, and vice versa. A name that neither knows is kept, so that both warn of it.
 unset_foreign_settings() { # process
   local own=$root/conf/server.yaml other=$root/conf/manager.yaml name line
-  case "$1" in m*) own=$root/conf/manager.yaml other=$root/conf/server.yaml ;; esac
+  case "$1" in n*) return 0 ;; m*) own=$root/conf/manager.yaml other=$root/conf/server.yaml ;; esac
   for name in $(environment_names); do
     # RINGKV_DOOR_* are the former names of the servers' RINGKV_FRONTEND_* variables, and conf/ does not list them.
     case "$1:$name" in m*:RINGKV_DOOR_*) unset "$name" ;; esac
@@ -231,7 +249,8 @@ unless_dead() { # processes, --, program, arguments
   trap 'kill "$waiting" 2>/dev/null; exit 130' INT TERM
   while kill -0 "$waiting" 2>/dev/null; do
     for id in "${watched[@]}"; do
-      if ! is_running "$id"; then
+      # A member that was removed while it was down learns that only now, which is no failure of `up`.
+      if ! is_running "$id" && ! { [ "$command" = up ] && was_removed "$id"; }; then
         kill "$waiting" 2>/dev/null || true
         wait "$waiting" 2>/dev/null || true
         trap - INT TERM
@@ -257,6 +276,6 @@ report_dead() { # processes: after a failed wait: names those that exited, and s
 # Whether enough managers run for a majority of the initial group size. Only the cluster knows the current members.
 majority_of_managers_runs() {
   local id running=0
-  for id in $(all_ids | grep '^m'); do ! is_running "$id" || running=$((running + 1)); done
-  [ $((2 * running)) -gt "$s_managers" ]
+  for id in $(all_ids | grep '^[mn]'); do ! is_running "$id" || running=$((running + 1)); done
+  if [ "$s_nodes" = yes ]; then [ "$running" -ge $((s_servers < 3 ? 1 : 2)) ]; else [ $((2 * running)) -gt "$s_managers" ]; fi
 }

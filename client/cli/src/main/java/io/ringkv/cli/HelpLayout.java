@@ -91,7 +91,7 @@ final class HelpLayout implements IHelpSectionRenderer {
             case "status", "shard", "keyrange", "locate", "ring", "explain", "wait", "doctor", "debug" -> "Inspect";
             case "replicas", "handoff" -> "Inspect";
             case "plan", "apply", "op", "recover", "compact", "tls" -> "Administer";
-            case "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
+            case "node", "server", "servers", "manager", "cluster", "dev", "bench", "overload", "lab" -> "Run";
             case "user", "role", "auth" -> "Administer";
             case "shell" -> "Data";
             case "backup" -> "Administer";

@@ -19,6 +19,7 @@ public final class AppCommands implements CommandProvider {
     @Override
     public List<Object> commands() {
         return List.of(
+                LazyCommand.of(NodeCommand.class, () -> ProcessCommand.withSettingFlags(new NodeCommand())),
                 LazyCommand.of(ServerCommand.class, () -> ProcessCommand.withSettingFlags(new ServerCommand())),
                 LazyCommand.of(
                         ManagerCommand.class,
@@ -56,6 +57,7 @@ public final class AppCommands implements CommandProvider {
                 new LabShrinkCommand(),
                 new LabCheckCommand(),
                 new LabSabotagesCommand(),
-                ProcessCommand.withSettingFlags(new LabServerCommand()));
+                ProcessCommand.withSettingFlags(new LabServerCommand()),
+                ProcessCommand.withSettingFlags(new LabServerCommand.Node()));
     }
 }

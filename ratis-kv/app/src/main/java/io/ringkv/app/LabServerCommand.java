@@ -6,9 +6,9 @@ import io.ringkv.lab.command.SabotageNames;
 import io.ringkv.lab.nemesis.Delivery;
 import io.ringkv.lab.sabotage.DelayingParts;
 import io.ringkv.lab.sabotage.Sabotage;
+import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.Config;
 import io.ringkv.process.config.ConfigLoader;
-import io.ringkv.process.config.Setting;
 import io.ringkv.process.config.Settings;
 import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerParts;
@@ -19,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +36,7 @@ import picocli.CommandLine.Option;
         description = "Run a KV server with a deliberate defect, or with delayed delivery of the manager's "
                 + "instructions. Never use it with real data.",
         footer = {"", "Example:", "  ringkv lab server --sabotage no-barrier --data /tmp/s1 --join 127.0.0.1:8400"})
-public final class LabServerCommand extends ProcessCommand {
+public class LabServerCommand extends ProcessCommand {
     @Option(names = "--sabotage", paramLabel = "NAME", description = "The defect to inject; see ringkv lab sabotages.")
     private String sabotage = "";
 
@@ -56,17 +55,17 @@ public final class LabServerCommand extends ProcessCommand {
     @Override
     protected RunningProcess start(Config config) {
         Sabotage wrong = sabotage.isEmpty() ? null : SabotageNames.of(sabotage);
-        Map<String, String> texts = new LinkedHashMap<>();
-        for (Setting<?> setting : config.settings().all()) {
-            texts.put(setting.key(), config.text(setting));
-        }
-        texts.putAll(wrong == null ? Map.of() : wrong.settings());
-        ServerConfig changed =
-                ServerConfig.of(new ConfigLoader(config.settings()).flags(texts).load());
-        ServerParts parts = wrong == null ? ServerParts.STANDARD : wrong.server(changed.label());
+        Config changed = new ConfigLoader(config.settings())
+                .inherit(config)
+                .flags(wrong == null ? Map.of() : wrong.settings())
+                .load();
+        ServerParts parts = wrong == null ? ServerParts.STANDARD : wrong.server(changed.get(ProcessSettings.LABEL));
         Path file = delivery;
-        ServerProcess server =
-                ServerProcess.start(changed, file == null ? parts : new DelayingParts(parts, () -> read(file)));
+        return start(changed, file == null ? parts : new DelayingParts(parts, () -> read(file)), wrong);
+    }
+
+    RunningProcess start(Config config, ServerParts parts, @Nullable Sabotage wrong) {
+        ServerProcess server = ServerProcess.start(ServerConfig.of(config), parts);
         return new RunningProcess() {
             @Override
             public String description() {
@@ -94,6 +93,25 @@ public final class LabServerCommand extends ProcessCommand {
             return Delivery.PROMPT;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Implements {@code ringkv lab node}, which runs such a server in a node. */
+    @Command(
+            name = "node",
+            hidden = true,
+            description = "Run a node whose server is that of ringkv lab server. Never use it with real data.",
+            footer = {"", "Example:", "  ringkv lab node --sabotage no-barrier --data /tmp/n1"})
+    static final class Node extends LabServerCommand {
+
+        @Override
+        protected Settings settings() {
+            return NodeSettings.all();
+        }
+
+        @Override
+        RunningProcess start(Config config, ServerParts parts, @Nullable Sabotage wrong) {
+            return NodeProcess.start(config, parts);
         }
     }
 }

@@ -3,7 +3,7 @@ package io.ringkv.app;
 import io.ringkv.common.error.RingKvException;
 import java.util.concurrent.CompletableFuture;
 
-/** A server or manager that runs in this process. */
+/** A node, server or manager that runs in this process. */
 public interface RunningProcess {
     /** One human-readable line that says what is running and where it listens. */
     String description();

@@ -66,7 +66,7 @@ public final class Samples {
     /**
      * Adds what servers and managers both report about themselves.
      *
-     * @param role {@code server} or {@code manager}
+     * @param role {@code server}, {@code manager} or {@code node}
      * @param diskBytes the size of the disk that holds the data directory; 0 if it is unknown
      */
     public void process(String role, String label, long freeBytes, long diskBytes, int losses) {

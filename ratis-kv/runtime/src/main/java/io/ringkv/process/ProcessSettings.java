@@ -119,6 +119,11 @@ public final class ProcessSettings {
         return config.get(config.get(ADVERTISE_HOST).isEmpty() ? LISTEN_HOST : ADVERTISE_HOST);
     }
 
+    /** Whether the address stands for all interfaces. */
+    public static boolean isWildcard(String host) {
+        return WILDCARDS.contains(host);
+    }
+
     /** Whether only this machine can reach the host. */
     public static boolean isLoopback(String host) {
         return host.equals("localhost") || host.equals("::1") || host.startsWith("127.");
@@ -168,7 +173,7 @@ public final class ProcessSettings {
      * @throws RingKvException {@code INVALID_CONFIG_VALUE}
      */
     public static void checkReachable(String kind, String host) {
-        if (WILDCARDS.contains(host)) {
+        if (isWildcard(host)) {
             throw RingKvException.builder(ErrorCode.INVALID_CONFIG_VALUE)
                     .sentence(
                             "The " + kind + " listens on all interfaces (" + host + "), and advertise-host is not set")

@@ -35,7 +35,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates the cluster and its identity, exactly once, at an operator's request.
+ * Creates the cluster and its identity, exactly once, at the request of an operator or a {@link Formation}.
  *
  * <p>Any initial member accepts the request. The member with the lowest client address coordinates, so that two
  * concurrent requests cannot create two clusters. It identifies all members, generates the cluster id and the group id,

@@ -41,6 +41,7 @@ record BootstrapSpec(List<HostPort> addresses, ClusterSettings settings, io.ring
             BootstrapRecord.checkNumber(addresses.size());
             ClusterSettings settings = ClusterSettings.of(
                             given.getExpectedServers(), given.getShards(), given.getReplicationFactor())
+                    .withGrowth(given.getGrows())
                     .withRestore(given.getBackupId(), given.getRestoreRevision())
                     .withAutoSplit(given.hasAutoSplit() ? given.getAutoSplit() : request.getAdaptiveDefaults());
             if (given.getShards() == 0 && request.getAdaptiveDefaults()) {

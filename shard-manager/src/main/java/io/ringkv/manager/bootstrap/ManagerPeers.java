@@ -5,6 +5,11 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.BootstrapReply;
 import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ClusterGrpc;
+import io.ringkv.rpc.DiscoveryGrpc;
+import io.ringkv.rpc.FindManagersReply;
+import io.ringkv.rpc.FindManagersRequest;
+import io.ringkv.rpc.GetShardMapReply;
+import io.ringkv.rpc.GetShardMapRequest;
 import io.ringkv.rpc.IdentifyRequest;
 import io.ringkv.rpc.ManagerGrpc;
 import io.ringkv.rpc.ManagerJoinReply;
@@ -36,6 +41,20 @@ final class ManagerPeers {
                 ClusterGrpc.newStub(channels.to(address))
                         .withDeadlineAfter(IDENTIFY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)::identify,
                 IdentifyRequest.getDefaultInstance());
+    }
+
+    CompletableFuture<GetShardMapReply> shardMap(HostPort address) {
+        return Unary.call(
+                ClusterGrpc.newStub(channels.to(address))
+                        .withDeadlineAfter(IDENTIFY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)::getShardMap,
+                GetShardMapRequest.getDefaultInstance());
+    }
+
+    CompletableFuture<FindManagersReply> findManagers(HostPort address, FindManagersRequest request) {
+        return Unary.call(
+                DiscoveryGrpc.newStub(channels.to(address))
+                        .withDeadlineAfter(IDENTIFY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)::findManagers,
+                request);
     }
 
     CompletableFuture<ManagerJoinReply> join(HostPort address, ManagerJoinRequest request) {

@@ -26,12 +26,14 @@ import io.ringkv.manager.control.split.SplitScheduler;
 import io.ringkv.manager.control.upgrade.UpgradeController;
 import io.ringkv.manager.liveness.Liveness;
 import io.ringkv.manager.liveness.LivenessDetector;
+import io.ringkv.manager.node.NodePolicy;
 import io.ringkv.manager.placement.OperationLimits;
 import io.ringkv.manager.placement.PlacementView;
 import io.ringkv.manager.placement.ReplicaFaults;
 import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.ManagedShard;
 import io.ringkv.manager.state.RegisteredServer;
+import io.ringkv.manager.state.command.ClusterCommand;
 import io.ringkv.manager.state.command.SettleLeaders;
 import io.ringkv.process.rpc.ShardMapPublisher;
 import io.ringkv.rpc.HeartbeatRequest;
@@ -239,9 +241,20 @@ public final class ClusterController {
 
     /** Throws unless the process with this boot id may change the server's addresses; see {@link ServerMoves}. */
     void checkMove(ServerRecord server, long bootId) {
-        boolean mayBeAlive =
-                detector.judge(server.id()) == Liveness.HEARD || suspicions().isOnlyCutOff(server.id());
-        moves.check(server, bootId, heartbeats.latest(server.id()), mayBeAlive);
+        moves.check(server, bootId, heartbeats.latest(server.id()), mayBeAlive(server.id()));
+    }
+
+    private boolean mayBeAlive(ServerId server) {
+        return detector.judge(server) == Liveness.HEARD || suspicions().isOnlyCutOff(server);
+    }
+
+    /** Takes the next safe step, if any, in removing a server whose node has returned without its data. */
+    void retire(ServerRecord predecessor) {
+        ClusterCommand step =
+                mayBeAlive(predecessor.id()) ? null : NodePolicy.retire(state, predecessor, this::isHealthy);
+        if (step != null) {
+            proposals.propose("retire " + predecessor.id(), step);
+        }
     }
 
     /** Whether it is acting, and servers have had the time to show that its log is out of date. */
@@ -360,6 +373,10 @@ public final class ClusterController {
         decidePlacement();
         decideSettled();
         upgrade.decide(state);
+        ClusterCommand growth = NodePolicy.growth(state);
+        if (growth != null) {
+            proposals.propose("grow", growth);
+        }
         deletionController.tick();
         operationController.tick(nowMillis);
         scheduler.tick(nowMillis);

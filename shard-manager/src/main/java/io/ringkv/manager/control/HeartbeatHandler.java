@@ -11,6 +11,7 @@ import io.ringkv.common.wire.IdMessages;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.manager.control.health.HeartbeatCache;
 import io.ringkv.manager.log.StateMessages;
+import io.ringkv.manager.node.NodePolicy;
 import io.ringkv.manager.state.Applied;
 import io.ringkv.manager.state.BootstrapRecord;
 import io.ringkv.manager.state.ClusterState;
@@ -34,6 +35,8 @@ final class HeartbeatHandler {
 
     /** Introduces the request's cluster id in error messages. */
     private static final String CLAIM = "the server belongs to";
+
+    private static final long RETIREMENT_RETRY_MILLIS = 250;
 
     private final ClusterLog log;
     private final Proposer proposer;
@@ -71,6 +74,11 @@ final class HeartbeatHandler {
             RegisterServer command =
                     StateMessages.registration(request.getServer(), request.getVersion(), request.getLevelHighest());
             StateMessages.checkAddresses(command.addresses());
+            ServerRecord predecessor = request.getNode() ? NodePolicy.predecessor(state, command) : null;
+            if (predecessor != null) {
+                controller.retire(predecessor);
+                throw notRetiredYet(predecessor);
+            }
             RegisteredServer known = state.servers().get(command.server());
             if (known != null && known.isPresent() && !command.addresses().hasSameFixedAddressesAs(known.record())) {
                 controller.checkMove(known.record(), request.getBootId());
@@ -180,6 +188,16 @@ final class HeartbeatHandler {
             reply.addAllInstructions(controller.instructionsFor(id));
         }
         return reply.build();
+    }
+
+    private static RingKvException notRetiredYet(ServerRecord predecessor) {
+        return RingKvException.builder(ErrorCode.UNAVAILABLE)
+                .sentence("This node is empty and has the address of server " + predecessor.label())
+                .reason("It replaces that server once each of its shards has a healthy majority elsewhere")
+                .advice(
+                        "If its disk is not mounted, mount it and start again. If the wait does not end, run ringkv doctor")
+                .retryAfterMillis(RETIREMENT_RETRY_MILLIS)
+                .build();
     }
 
     private static RingKvException noLeader() {

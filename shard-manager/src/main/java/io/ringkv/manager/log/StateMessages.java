@@ -34,6 +34,7 @@ public final class StateMessages {
         return message.setExpectedServers(settings.expectedServers())
                 .setShards(settings.shards())
                 .setShardsIsMinimum(settings.shardsIsMinimum())
+                .setGrows(settings.grows())
                 .setReplicationFactor(settings.replicationFactor())
                 .setBackupId(settings.backupId())
                 .setRestoreRevision(settings.restoreRevision())
@@ -53,7 +54,8 @@ public final class StateMessages {
                 message.getBackupId(),
                 message.getRestoreRevision(),
                 message.getAutoSplit(),
-                message.getShardsIsMinimum());
+                message.getShardsIsMinimum(),
+                message.getGrows());
     }
 
     /**

@@ -130,6 +130,10 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
                         sender.learn(state.shardMap(), state.managers().standbys());
                         remember(state);
                     }
+                    // In a node, the server finds maps too.
+                    maps.current()
+                            .filter(map -> map.ringEpoch() > state.ringEpoch())
+                            .ifPresent(map -> sender.learn(map, List.of()));
                     sender.tick();
                 },
                 ManagerHeartbeatSender.TICK_MILLIS);
@@ -139,7 +143,8 @@ final class ManagerHeartbeatListener implements ManagerHeartbeatSender.Listener 
     /** The content of the next heartbeat; null if none is to be sent. */
     ManagerHeartbeatSender.@Nullable Self self() {
         ManagerIdentity identity = directory.identity();
-        boolean hasCluster = identity.cluster() != null || shallJoin;
+        boolean hasCluster =
+                identity.cluster() != null || shallJoin || maps.current().isPresent();
         if (!hasCluster || identity.isGone() || raft.leadership().isLeader()) {
             return null;
         }

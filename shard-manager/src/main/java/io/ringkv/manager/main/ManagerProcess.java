@@ -1,5 +1,6 @@
 package io.ringkv.manager.main;
 
+import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.AccessControl;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.ErrorCode;
@@ -11,9 +12,14 @@ import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
+import io.ringkv.gateway.process.HostedManager;
+import io.ringkv.gateway.process.NodeHost;
 import io.ringkv.gateway.process.ProcessRuntime;
 import io.ringkv.gateway.process.ProcessRuntime.Role;
 import io.ringkv.manager.bootstrap.Bootstrap;
+import io.ringkv.manager.bootstrap.ClusterBeacon;
+import io.ringkv.manager.bootstrap.Formation;
+import io.ringkv.manager.bootstrap.FormationSettings;
 import io.ringkv.manager.bootstrap.JoinPreparation;
 import io.ringkv.manager.bootstrap.Membership;
 import io.ringkv.manager.control.ControlSettings;
@@ -80,7 +86,7 @@ import org.slf4j.LoggerFactory;
 public final class ManagerProcess implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(ManagerProcess.class);
-    private static final int CHANNELS_MAX = 16;
+    private static final int CHANNELS_MAX = 128;
     private static final int BOOTSTRAP_QUEUE = 16;
     private static final int ANSWER_QUEUE = 16;
     private static final long RAFT_TICK_MILLIS = 1_000;
@@ -106,15 +112,21 @@ public final class ManagerProcess implements AutoCloseable {
     private final Gateway gateway;
     private final ProcessRuntime<ManagerIdentity> runtime;
     private final boolean hasMoved;
+    private final @Nullable Node node;
     private volatile boolean stopsCleanly;
     private volatile @Nullable ManagerRecord address;
 
-    private ManagerProcess(ManagerConfig config, NanoClock clock, InstantSource wallClock, CloseStack closing)
+    private record Node(NodeHost host, FormationSettings formation) {}
+
+    private ManagerProcess(
+            ManagerConfig config, @Nullable Node node, NanoClock clock, InstantSource wallClock, CloseStack closing)
             throws IOException {
         this.config = config;
         this.closing = closing;
-        this.runtime =
-                new ProcessRuntime<>(Role.MANAGER, config.process(), this::openDirectory, clock, wallClock, closing);
+        this.node = node;
+        this.runtime = node != null
+                ? new ProcessRuntime<>(node.host().runtime(), config.process(), this::openDirectory, closing)
+                : new ProcessRuntime<>(Role.MANAGER, config.process(), this::openDirectory, clock, wallClock, closing);
         this.directory = runtime.directory();
         this.maps = runtime.maps();
         this.loops = runtime.loops();
@@ -160,12 +172,13 @@ public final class ManagerProcess implements AutoCloseable {
         Membership membership =
                 new Membership(directory, raft, marker, control::setBootstrapRecord, () -> gone.complete(null));
         watchForRestores(membership);
-        openPorts(ports, membership);
+        Runnable serveClients = openPorts(ports, membership, clock);
         control.start();
         Threads.repeat(controlThread, members::tick, MemberControl.TICK_MILLIS);
         Threads.repeat(controlThread, raft::tick, RAFT_TICK_MILLIS);
         membership.resume();
-        this.gateway = openGateway();
+        serveClients.run();
+        this.gateway = node == null ? openGateway() : node.host().gateway();
     }
 
     /**
@@ -185,9 +198,19 @@ public final class ManagerProcess implements AutoCloseable {
      * @param wallClock time of day, for the log
      */
     public static ManagerProcess start(ManagerConfig config, NanoClock clock, InstantSource wallClock) {
+        return start(config, null, clock, wallClock);
+    }
+
+    /** Starts the manager of a node. It answers on its server's client port, and opens no gateway. */
+    public static ManagerProcess startInNode(ManagerConfig config, NodeHost host, FormationSettings formation) {
+        return start(config, new Node(host, formation), NanoClock.system(), InstantSource.system());
+    }
+
+    private static ManagerProcess start(
+            ManagerConfig config, @Nullable Node node, NanoClock clock, InstantSource wallClock) {
         ManagerFormatCheck.run(config.dataDirectory());
         return ProcessRuntime.start(Role.MANAGER, closing -> {
-            ManagerProcess process = new ManagerProcess(config, clock, wallClock, closing);
+            ManagerProcess process = new ManagerProcess(config, node, clock, wallClock, closing);
             process.runtime.health().setRunning(true);
             ManagerRecord self = process.self();
             LOG.info(
@@ -257,7 +280,8 @@ public final class ManagerProcess implements AutoCloseable {
                 .withTls(runtime.tls().raft());
     }
 
-    private void openPorts(Ports ports, Membership membership) {
+    /** Returns the step that makes the client port serve. */
+    private Runnable openPorts(Ports ports, Membership membership, NanoClock clock) {
         ExecutorService worker = new ThreadPoolExecutor(
                 0,
                 1,
@@ -278,13 +302,57 @@ public final class ManagerProcess implements AutoCloseable {
                 channels,
                 worker);
         Listener peer = runtime.listenForPeers(ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES, loops);
-        Listener client = runtime.listenForClients(ports.client(), Limits.MAX_FRAME_BYTES);
+        Listener client = node != null
+                ? node.host().clientPort()
+                : runtime.listenForClients(ports.client(), Limits.MAX_FRAME_BYTES);
         address = new ManagerRecord(
                 directory.identity().id(),
                 config.label().isEmpty() ? "m" : config.label(),
                 runtime.advertised(client.port()),
                 runtime.advertised(peer.port()),
                 runtime.advertised(raft.port()));
+
+        ClusterService cluster =
+                closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
+        KnownAddresses addresses = KnownAddresses.read(directory.path());
+        AccessDistribution rules = new AccessDistribution(control, raft::state);
+        peer.serve(new CoordinationService(
+                        control, members, new JoinPreparation(membership, addresses::write, worker), rules)
+                .bindService());
+        ManagerDiscovery discovery = discover(membership, addresses, worker);
+        List<ServerServiceDefinition> services = new ArrayList<>(List.of(
+                new ManagerService(bootstrap).bindService(),
+                new LossService(
+                                node == null
+                                        ? List.of(losses)
+                                        : List.of(losses, node.host().losses()),
+                                diskThread)
+                        .bindService(),
+                discovery.bindService(),
+                new AdminService(control, members, rules, startAnswerThread(), channels).bindService()));
+        attend(membership, addresses, worker, client.port());
+        if (node == null) {
+            services.addAll(List.of(cluster.bindService(), runtime.health().bindService(loops)));
+            return () -> client.serve(access().guard(services.toArray(ServerServiceDefinition[]::new)));
+        }
+        NodeHost host = node.host();
+        Formation formation =
+                closing.add(new Formation(node.formation(), host, self().id(), membership, bootstrap, channels, clock));
+        discovery.onRequest(request -> {
+            formation.calledBy(ManagerDiscovery.addressesIn(request));
+            host.discovery().receive(request);
+        });
+        ClusterBeacon beacon = new ClusterBeacon(host, config.join(), channels);
+        Threads.repeat(controlThread, () -> beacon.tick(raft.state()), ClusterBeacon.TICK_MILLIS);
+        return () -> {
+            host.attach()
+                    .accept(new HostedManager(
+                            () -> formation.addTo(identity()), cluster::status, services, this::sampleCluster));
+            formation.start();
+        };
+    }
+
+    private ExecutorService startAnswerThread() {
         ExecutorService answers = new ThreadPoolExecutor(
                 0,
                 1,
@@ -297,21 +365,7 @@ public final class ManagerProcess implements AutoCloseable {
                             ErrorCode.OVERLOADED, ANSWER_QUEUE + " queries are already queued, which is the limit");
                 });
         closing.add(() -> Threads.interrupt(answers));
-        ClusterService cluster =
-                closing.add(new ClusterService(control, members, maps, this::identity, loops.next(), channels));
-        KnownAddresses addresses = KnownAddresses.read(directory.path());
-        AccessDistribution rules = new AccessDistribution(control, raft::state);
-        peer.serve(new CoordinationService(
-                        control, members, new JoinPreparation(membership, addresses::write, worker), rules)
-                .bindService());
-        client.serve(access().guard(
-                        cluster.bindService(),
-                        runtime.health().bindService(loops),
-                        new ManagerService(bootstrap).bindService(),
-                        new LossService(losses, diskThread).bindService(),
-                        discover(membership, addresses, worker).bindService(),
-                        new AdminService(control, members, rules, answers, channels).bindService()));
-        attend(membership, addresses, worker, client.port());
+        return answers;
     }
 
     private ManagerDiscovery discover(Membership membership, KnownAddresses addresses, ExecutorService worker) {
@@ -347,7 +401,8 @@ public final class ManagerProcess implements AutoCloseable {
                         worker,
                         selfDescription::record,
                         // A manager that was replaced still has the addresses from before its identity was reset.
-                        !config.join().isEmpty() || !addresses.all().isEmpty(),
+                        (node == null && !config.join().isEmpty())
+                                || !addresses.all().isEmpty(),
                         gone,
                         failure())
                 .begin(
@@ -370,7 +425,7 @@ public final class ManagerProcess implements AutoCloseable {
                                 || maps.current()
                                         .filter(map -> map.manager(self().id()) == null)
                                         .isPresent());
-        ManagerMetrics.bind(metrics().registry(), raft);
+
         metrics().addSource(this::sample);
         List<String> neighbours =
                 new ArrayList<>(KnownAddresses.read(directory.path()).all());
@@ -412,6 +467,11 @@ public final class ManagerProcess implements AutoCloseable {
         samples.process(
                 "manager", self().label(), own.getDiskFreeBytes(), own.getDiskTotalBytes(), own.getLossesCount());
         raft.metrics().sample(samples);
+        sampleCluster(samples);
+    }
+
+    private void sampleCluster(Samples samples) {
+        ManagerMetrics.sample(samples, raft);
         if (isLeader()) {
             ClusterMetrics.sample(samples, control.status().thenCompose(members::complete));
         }
@@ -478,7 +538,8 @@ public final class ManagerProcess implements AutoCloseable {
             if (raft.state().exists()) {
                 created.complete(null);
             }
-            if (access().enforce(raft.state().access())) {
+            // The rules of a node guard data, so they must not come from a log that is still being replayed.
+            if ((node == null || isLeader()) && access().enforce(raft.state().access())) {
                 access().confirm();
             }
             control.logChanged();

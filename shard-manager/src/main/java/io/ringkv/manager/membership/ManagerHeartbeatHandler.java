@@ -101,6 +101,7 @@ final class ManagerHeartbeatHandler {
             // The roster is already up to date: avoid a log entry every second.
             return done(answer(request, state, id, reply));
         }
+        controller.heard(id);
         return proposer.propose(registration, 0, 0)
                 .handle((applied, failure) -> registered(request, id, reply, applied, failure));
     }

@@ -113,6 +113,7 @@ public final class MemberControl {
         MembershipController leading = leading();
         if (leading != null && isActing.getAsBoolean()) {
             leading.tick(elapsedMillis, log.state().managers());
+            leading.forgetRemovedNodes(log.state());
             if (isIsolated.getAsBoolean()) {
                 leading.transferLeadership();
             }

@@ -10,8 +10,11 @@ import io.ringkv.manager.membership.roster.RosterAction;
 import io.ringkv.manager.membership.roster.RosterDriver;
 import io.ringkv.manager.membership.roster.RosterLimits;
 import io.ringkv.manager.membership.roster.RosterPolicy;
+import io.ringkv.manager.node.NodePolicy;
+import io.ringkv.manager.state.ClusterState;
 import io.ringkv.manager.state.command.AdvanceManagerChange;
 import io.ringkv.manager.state.command.ClusterCommand;
+import io.ringkv.manager.state.command.ForgetStandby;
 import io.ringkv.manager.state.command.StartManagerChange;
 import java.util.Comparator;
 import java.util.List;
@@ -128,6 +131,19 @@ final class MembershipController {
     boolean isHeard(ManagerId standby) {
         Long at = heardAt.get(standby);
         return at != null && nowMillis - at < limits.standbySilentMillis();
+    }
+
+    /** Drops a silent standby whose node was removed. */
+    void forgetRemovedNodes(ClusterState state) {
+        for (ManagerRecord standby : state.managers().standbys()) {
+            long silence = nowMillis - heardAt.getOrDefault(standby.id(), 0L);
+            if (!isProposing
+                    && state.managers().change() == null
+                    && silence >= Math.max(limits.replaceAfterMillis(), limits.standbySilentMillis())
+                    && NodePolicy.isOfRemovedNode(state, standby)) {
+                propose(new ForgetStandby(standby.id()));
+            }
+        }
     }
 
     /** Members that are to be replaced. */

@@ -53,7 +53,7 @@ public final class ClusterService extends ClusterServiceBase {
     }
 
     @Override
-    protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
+    public CompletionStage<ClusterStatus> status(GetStatusRequest request) {
         long timeoutMillis = RelayTimeout.millis();
         ClientInterceptor caller = Caller.forwardingCurrent();
         return control.status()

@@ -13,6 +13,7 @@ import io.ringkv.common.limit.Limits;
  * @param restoreRevision the revision at which the shards start, closed for that restore; 0 if there is none
  * @param autoSplit whether the cluster starts with automatic splitting
  * @param shardsIsMinimum whether the initial placement may make more shards, for the cores of the servers
+ * @param grows whether the cluster is still to go to {@link #USUAL_REPLICATION_FACTOR} replicas and managers once it has that many servers
  */
 public record ClusterSettings(
         int expectedServers,
@@ -21,7 +22,8 @@ public record ClusterSettings(
         String backupId,
         long restoreRevision,
         boolean autoSplit,
-        boolean shardsIsMinimum) {
+        boolean shardsIsMinimum,
+        boolean grows) {
 
     /** Most servers a cluster may have, those that were removed not counted. */
     public static final int MAX_SERVERS = 4_096;
@@ -31,7 +33,9 @@ public record ClusterSettings(
 
     private static final long MAX_RESTORE_REVISION = 1L << 62;
     private static final int SHARDS_PER_SERVER = 2;
-    private static final int USUAL_REPLICATION_FACTOR = 3;
+
+    /** The default number of replicas, and of the managers among nodes. */
+    public static final int USUAL_REPLICATION_FACTOR = 3;
 
     /** @throws IllegalArgumentException if a number is out of bounds, or there are more replicas than servers */
     public ClusterSettings {
@@ -49,7 +53,7 @@ public record ClusterSettings(
 
     /** The settings of a cluster that starts empty. */
     public ClusterSettings(int expectedServers, int shards, int replicationFactor) {
-        this(expectedServers, shards, replicationFactor, "", 0, false, false);
+        this(expectedServers, shards, replicationFactor, "", 0, false, false, false);
     }
 
     public ClusterSettings withRestore(String newBackupId, long newRestoreRevision) {
@@ -60,17 +64,37 @@ public record ClusterSettings(
                 newBackupId,
                 newRestoreRevision,
                 autoSplit,
-                shardsIsMinimum);
+                shardsIsMinimum,
+                grows);
     }
 
     public ClusterSettings withAutoSplit(boolean newAutoSplit) {
         return new ClusterSettings(
-                expectedServers, shards, replicationFactor, backupId, restoreRevision, newAutoSplit, shardsIsMinimum);
+                expectedServers,
+                shards,
+                replicationFactor,
+                backupId,
+                restoreRevision,
+                newAutoSplit,
+                shardsIsMinimum,
+                grows);
     }
 
     public ClusterSettings withMinimumShards(int minimum) {
         return new ClusterSettings(
-                expectedServers, minimum, replicationFactor, backupId, restoreRevision, autoSplit, true);
+                expectedServers, minimum, replicationFactor, backupId, restoreRevision, autoSplit, true, grows);
+    }
+
+    public ClusterSettings withGrowth(boolean newGrows) {
+        return new ClusterSettings(
+                expectedServers,
+                shards,
+                replicationFactor,
+                backupId,
+                restoreRevision,
+                autoSplit,
+                shardsIsMinimum,
+                newGrows);
     }
 
     /** The number of shards, for a message. */

@@ -264,8 +264,26 @@ public record ClusterState(
         return with(copy -> copy.shards = changed);
     }
 
+    /** A growing cluster that reaches the usual factor wants as many managers. That, or a lower factor, ends its growth. */
     public ClusterState withReplicationFactor(int newReplicationFactor) {
-        return with(copy -> copy.replicationFactor = newReplicationFactor);
+        boolean isGrown = newReplicationFactor >= ClusterSettings.USUAL_REPLICATION_FACTOR;
+        return with(copy -> {
+            copy.replicationFactor = newReplicationFactor;
+            if (grows() && (isGrown || newReplicationFactor < replicationFactor)) {
+                BootstrapRecord first = requireBootstrapRecord();
+                copy.bootstrapRecord = new BootstrapRecord(
+                        first.cluster(),
+                        first.managerGroup(),
+                        first.managers(),
+                        first.settings().withGrowth(false));
+                copy.managers = isGrown ? managers.wantingAtLeast(ClusterSettings.USUAL_REPLICATION_FACTOR) : managers;
+            }
+        });
+    }
+
+    /** See {@link ClusterSettings#grows}. */
+    public boolean grows() {
+        return bootstrapRecord != null && bootstrapRecord.settings().grows();
     }
 
     /**

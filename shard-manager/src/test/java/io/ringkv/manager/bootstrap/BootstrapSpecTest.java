@@ -22,7 +22,7 @@ final class BootstrapSpecTest {
 
     @Test
     void aNewClusterStartsSmallAndSplits() {
-        assertThat(stored()).isEqualTo(new ClusterSettings(3, 2, 3, "", 0, true, true));
+        assertThat(stored()).isEqualTo(new ClusterSettings(3, 2, 3, "", 0, true, true, false));
     }
 
     @Test

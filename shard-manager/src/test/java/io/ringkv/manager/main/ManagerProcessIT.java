@@ -3,7 +3,6 @@ package io.ringkv.manager.main;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
@@ -150,18 +149,16 @@ class ManagerProcessIT {
     @Test
     void measuresItself() {
         try (ManagerProcess process = ManagerProcess.start(config())) {
-            MeterRegistry registry = process.metrics().registry();
-            assertThat(registry.get("ringkv_manager_is_leader").gauge().value()).isZero();
+            assertThat(process.metrics().scrape().toCompletableFuture().join().lines())
+                    .contains("ringkv_manager_is_leader 0.0");
             bootstrap(process);
             awaitLeader(process);
 
-            assertThat(registry.get("ringkv_manager_is_leader").gauge().value()).isEqualTo(1);
-            assertThat(registry.get("ringkv_ring_epoch").gauge().value()).isEqualTo(1);
-            assertThat(registry.get("ringkv_servers")
-                            .tag("state", "ACTIVE")
-                            .gauge()
-                            .value())
-                    .isZero();
+            assertThat(process.metrics().scrape().toCompletableFuture().join().lines())
+                    .contains(
+                            "ringkv_manager_is_leader 1.0",
+                            "ringkv_ring_epoch 1.0",
+                            "ringkv_servers{state=\"ACTIVE\"} 0.0");
         }
     }
 

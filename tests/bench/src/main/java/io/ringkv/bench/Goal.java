@@ -44,6 +44,8 @@ record Goal(String system, String baseline, Column column, Kind kind, double bou
         Column.ALL.forEach(
                 column -> goals.add(new Goal("ringkv-large", "ringkv-6", column, Kind.THROUGHPUT_AT_LEAST, 0.6)));
         goals.add(new Goal("ringkv-24", "ringkv-6", new Column(Workload.PUT, 256), Kind.THROUGHPUT_AT_LEAST, 0.5));
+        Column.ALL.forEach(
+                column -> goals.add(new Goal("ringkv-nodes", DEFAULT, column, Kind.THROUGHPUT_AT_LEAST, 0.9)));
         return goals;
     }
 

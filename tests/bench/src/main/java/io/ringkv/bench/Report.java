@@ -19,6 +19,7 @@ public final class Report {
     private static final Map<String, String> NAMES = Map.of(
             "ringkv-default", "RingKV, default",
             "ringkv-1", "RingKV, 1 shard",
+            "ringkv-nodes", "RingKV, nodes",
             "ringkv-large", "RingKV, 100x keys",
             "ringkv-history", "RingKV, history on",
             "ringkv-baseline", "RingKV, baseline",

@@ -34,7 +34,7 @@ import picocli.CommandLine.Model.CommandSpec;
 final class Interpreter {
     /** These take over the signals or the terminal of their process. */
     private static final Set<String> NEED_OWN_PROCESS =
-            Set.of("shell", "dev", "server", "servers", "manager", "lab server");
+            Set.of("shell", "dev", "server", "servers", "manager", "node", "lab server", "lab node");
 
     /** These keep no state between runs, which saves a long script from building the commands for each line. */
     private static final Set<String> REUSABLE = Set.of("put", "get", "del", "incr");

@@ -63,9 +63,9 @@ public final class ProcessRuntime<I> {
     private final DataDirectory<I> directory;
     private final AccessControl access;
     private final EventLoops loops;
-    private final ShardMapPublisher maps = new ShardMapPublisher();
+    private final ShardMapPublisher maps;
     private final Health health = new Health();
-    private final ProcessMetrics metrics = new ProcessMetrics();
+    private final ProcessMetrics metrics;
     private final CompletableFuture<RingKvException> failure = new CompletableFuture<>();
 
     /** Checks the TLS settings before it opens the data directory. Opens no port yet. */
@@ -80,11 +80,31 @@ public final class ProcessRuntime<I> {
         this.role = role;
         this.config = config;
         this.closing = closing;
+        this.maps = new ShardMapPublisher();
+        this.metrics = new ProcessMetrics();
         this.tls = closing.add(ProcessTls.open(config.tls(), config.listenHost(), config.advertiseHost()));
         this.directory = openDirectory.run(closing);
         this.access = closing.add(new AccessControl(directory, role == Role.SERVER, clock, wallClock));
         this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
         health.addLiveness("no-fatal-error", () -> !failure.isDone());
+    }
+
+    /**
+     * The runtime of a node's manager. It shares TLS, access control, the shard map and the metrics with the server. It has
+     * its own event loops, so that clients cannot delay heartbeats.
+     */
+    public ProcessRuntime(
+            ProcessRuntime<?> server, ProcessConfig config, Startup<DataDirectory<I>> openDirectory, CloseStack closing)
+            throws IOException {
+        this.role = Role.MANAGER;
+        this.config = config;
+        this.closing = closing;
+        this.maps = server.maps;
+        this.metrics = server.metrics;
+        this.tls = server.tls;
+        this.access = server.access;
+        this.directory = openDirectory.run(closing);
+        this.loops = tls.outgoing(closing.add(config.eventLoops().get()));
     }
 
     /** Starts a process. If that fails, closes all that it has opened. */

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -95,6 +96,8 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
     private List<HostPort> leads = List.of();
 
     private boolean isAsking;
+
+    private volatile Consumer<FindManagersRequest> listener = request -> {};
 
     /** @param join the configured addresses of any processes of the cluster */
     public ManagerDiscovery(
@@ -221,13 +224,37 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
                 .toList();
     }
 
+    /** Passes each request on, whatever its cluster. In a node, this is how the server gets the hints too. */
+    public void onRequest(Consumer<FindManagersRequest> newListener) {
+        listener = newListener;
+    }
+
+    /** The valid client addresses in a request, in bounded number. */
+    public static List<String> addressesIn(FindManagersRequest request) {
+        return parse(Stream.concat(Stream.of(request.getManager().getClientAddress()), request.getHintsList().stream()))
+                .stream()
+                .map(HostPort::toString)
+                .toList();
+    }
+
     @Override
     public void findManagers(FindManagersRequest request, StreamObserver<FindManagersReply> observer) {
-        ClusterId cluster = owner.cluster();
-        if (cluster == null || !IdMessages.toBytes(cluster).equals(request.getClusterId())) {
+        listener.accept(request);
+        FindManagersReply reply = receive(request);
+        if (reply == null) {
             observer.onError(FailureStatus.toStatus(new RingKvException(
                     ErrorCode.WRONG_CLUSTER, "This process does not belong to the cluster that the request is for")));
-            return;
+        } else {
+            observer.onNext(reply);
+            observer.onCompleted();
+        }
+    }
+
+    /** Takes the hints of a request, and returns the reply; null if it is for another cluster. */
+    public @Nullable FindManagersReply receive(FindManagersRequest request) {
+        ClusterId cluster = owner.cluster();
+        if (cluster == null || !IdMessages.toBytes(cluster).equals(request.getClusterId())) {
+            return null;
         }
         List<ManagerRecord> known = book.all();
         ManagerRecord self = owner.manager();
@@ -248,8 +275,7 @@ public final class ManagerDiscovery extends DiscoveryGrpc.DiscoveryImplBase impl
         synchronized (hints) {
             parse(news.stream()).stream().limit(HINTS_MAX - hints.size()).forEach(hints::add);
         }
-        observer.onNext(reply.build());
-        observer.onCompleted();
+        return reply.build();
     }
 
     private static boolean isCaller(ManagerRecord manager, FindManagersRequest request) {

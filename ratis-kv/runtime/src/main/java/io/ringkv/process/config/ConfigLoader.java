@@ -103,6 +103,16 @@ public final class ConfigLoader {
         return this;
     }
 
+    /** Adds the values that another configuration was given for these settings, with their origins and a file's precedence. */
+    public ConfigLoader inherit(Config other) {
+        for (Setting<?> setting : other.settings().all()) {
+            if (!other.origin(setting).equals(Origin.DEFAULT)) {
+                file.put(setting.key(), new Given(setting.key(), other.text(setting), other.origin(setting)));
+            }
+        }
+        return this;
+    }
+
     private static String printable(String name) {
         return name.replaceAll("\\p{Cc}", "?");
     }

@@ -15,6 +15,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.file.ConnectionBudget;
+import io.ringkv.rpc.DiscoveryGrpc;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.FailureStatus;
@@ -118,6 +119,11 @@ public final class Listener implements AutoCloseable {
                 .addStreamTracerFactory(ArrivingMessage.FACTORY);
     }
 
+    /** Whether a process of some cluster looked for managers here before the services were added. */
+    public boolean hasRefusedDiscovery() {
+        return registry.hasRefusedDiscovery;
+    }
+
     /** The port it listens on. */
     public int port() {
         return server.getPort();
@@ -153,6 +159,8 @@ public final class Listener implements AutoCloseable {
     private static final class Registry extends HandlerRegistry {
         private volatile @Nullable Map<String, ServerMethodDefinition<?, ?>> methods;
 
+        private volatile boolean hasRefusedDiscovery;
+
         void serve(List<ServerServiceDefinition> services) {
             Map<String, ServerMethodDefinition<?, ?>> all = new HashMap<>();
             for (ServerServiceDefinition service : services) {
@@ -166,6 +174,9 @@ public final class Listener implements AutoCloseable {
         @Override
         public @Nullable ServerMethodDefinition<?, ?> lookupMethod(String methodName, @Nullable String authority) {
             Map<String, ServerMethodDefinition<?, ?>> known = methods;
+            if (known == null && methodName.startsWith(DiscoveryGrpc.SERVICE_NAME)) {
+                hasRefusedDiscovery = true;
+            }
             return known == null ? refusing(methodName) : known.get(methodName);
         }
 

@@ -20,12 +20,17 @@ import java.util.concurrent.Semaphore;
 public final class LossService extends LossesGrpc.LossesImplBase {
     private static final int QUEUED_MAX = 4;
 
-    private final LossReports reports;
+    private final List<LossReports> reports;
     private final Executor worker;
     private final Semaphore queued = new Semaphore(QUEUED_MAX);
 
     /** @param worker waits for the disk */
     public LossService(LossReports reports, Executor worker) {
+        this(List.of(reports), worker);
+    }
+
+    /** The service of a node, whose server and manager each keep their own reports. */
+    public LossService(List<LossReports> reports, Executor worker) {
         this.reports = reports;
         this.worker = worker;
     }
@@ -47,7 +52,9 @@ public final class LossService extends LossesGrpc.LossesImplBase {
 
     private AcknowledgeLossesReply delete(List<String> ids) {
         try {
-            reports.acknowledge(ids);
+            for (LossReports each : reports) {
+                each.acknowledge(ids);
+            }
             return AcknowledgeLossesReply.getDefaultInstance();
         } catch (IOException e) {
             throw new RingKvException(ErrorCode.DATA_DIRECTORY_UNREADABLE, "A loss report cannot be deleted", e);

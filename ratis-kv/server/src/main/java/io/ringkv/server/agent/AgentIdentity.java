@@ -13,9 +13,15 @@ import org.jspecify.annotations.Nullable;
  * @param bootId random per start of the process
  * @param version version of the software
  * @param levelHighest highest log level the software can apply
+ * @param isNode whether the server is part of a node
  */
 public record AgentIdentity(
-        ServerRecord record, @Nullable ClusterId cluster, long bootId, String version, int levelHighest) {
+        ServerRecord record,
+        @Nullable ClusterId cluster,
+        long bootId,
+        String version,
+        int levelHighest,
+        boolean isNode) {
 
     /** Only the cluster may be null. */
     public AgentIdentity {

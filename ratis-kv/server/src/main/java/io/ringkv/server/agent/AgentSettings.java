@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * Settings for a server's communication with the manager.
  *
- * @param joinAddresses client addresses of any managers or servers of the cluster; one live address is enough
+ * @param joinAddresses client addresses of any managers or servers of the cluster; one live address is enough, and a node may have none
  * @param heartbeatMillis heartbeat interval. A small value loads the managers; with a large one, a pause is mistaken
  *     for a failure
  * @param fastHeartbeatMillis heartbeat interval while instructions are being executed
@@ -25,12 +25,10 @@ public record AgentSettings(
         long retryMaxMillis,
         long watchIdleMillis) {
 
-    /** @throws IllegalArgumentException if there is no address or a time is below 1 */
+    /** @throws IllegalArgumentException if a time is below 1 */
     public AgentSettings {
         joinAddresses = List.copyOf(joinAddresses);
-        if (joinAddresses.isEmpty()) {
-            throw new IllegalArgumentException("addresses to join: none (expected: at least one)");
-        }
+
         if (heartbeatMillis < 1
                 || fastHeartbeatMillis < 1
                 || callTimeoutMillis < 1

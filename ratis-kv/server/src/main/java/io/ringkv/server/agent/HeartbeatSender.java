@@ -216,7 +216,8 @@ final class HeartbeatSender {
             return;
         }
         searchManagers.run();
-        if (++failedRounds % ROUNDS_PER_WARNING == 0) {
+        boolean isForming = reports.isOfNode() && failure.code() == ErrorCode.NOT_BOOTSTRAPPED;
+        if (++failedRounds % ROUNDS_PER_WARNING == 0 && !isForming) {
             LOG.warn(
                     "event=manager-not-found asked={} last={} reason=\"{}\" advice=\"--join needs the address"
                             + " of any running process of the cluster\"",

@@ -1,6 +1,5 @@
 package io.ringkv.server.agent;
 
-import io.grpc.ServerServiceDefinition;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.common.shardmap.ShardMap;
@@ -176,8 +175,8 @@ public final class ManagerAgent implements AutoCloseable {
     }
 
     /** The service through which managers that have moved make themselves known. */
-    public ServerServiceDefinition discoveryService() {
-        return discovery.bindService();
+    public ManagerDiscovery discovery() {
+        return discovery;
     }
 
     /** Stops immediately; the manager notices the missing heartbeats. */

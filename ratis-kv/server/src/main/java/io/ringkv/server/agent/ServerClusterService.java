@@ -26,7 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code Cluster} gRPC service of a KV server. It serves the server's shard map, and the cluster status as reported
@@ -37,6 +39,7 @@ public final class ServerClusterService extends ClusterServiceBase {
     private final ShardMapPublisher maps;
     private final ManagerAgent agent;
     private final ChannelCache channels;
+    private volatile @Nullable Function<GetStatusRequest, CompletionStage<ClusterStatus>> ownManager;
 
     /**
      * A service that asks the managers its agent knows.
@@ -57,8 +60,17 @@ public final class ServerClusterService extends ClusterServiceBase {
         this.channels = channels;
     }
 
+    /** In a node, asks its own manager instead of other addresses, where servers would pass the call on in a circle. */
+    public void useOwnManager(@Nullable Function<GetStatusRequest, CompletionStage<ClusterStatus>> manager) {
+        ownManager = manager;
+    }
+
     @Override
     protected CompletionStage<ClusterStatus> status(GetStatusRequest request) {
+        var manager = ownManager;
+        if (manager != null) {
+            return manager.apply(request).exceptionallyCompose(failure -> ownView());
+        }
         long timeoutMillis = RelayTimeout.millis();
         CompletionStage<List<HostPort>> managers =
                 request.getLocal() ? CompletableFuture.completedFuture(List.of()) : agent.managers();

@@ -47,6 +47,7 @@ final class ServerReports {
                 .setServer(identity.record())
                 .setVersion(identity.version())
                 .setLevelHighest(identity.levelHighest())
+                .setNode(identity.isNode())
                 .setBootId(identity.bootId())
                 .setLedgerReplicas(host.ledgerReplicas())
                 .setRingEpochSeen(ringEpochSeen());
@@ -102,5 +103,9 @@ final class ServerReports {
 
     private long ringEpochSeen() {
         return maps.current().map(ShardMap::ringEpoch).orElse(0L);
+    }
+
+    boolean isOfNode() {
+        return identity.isNode();
     }
 }

@@ -111,15 +111,31 @@ public record ServerConfig(
     }
     /** Creates the configuration from settings. */
     public static ServerConfig of(Config config) {
+        return of(config, loops(config));
+    }
+
+    /** Creates the configuration of a node's server, which needs no address to join. */
+    public static ServerConfig ofNode(Config config) {
+        return of(
+                config,
+                loops(config),
+                config.get(ServerSettings.JOIN).stream().map(HostPort::parse).toList());
+    }
+
+    private static Supplier<EventLoops> loops(Config config) {
         int loops = ServerSettings.eventLoops(config, Runtime.getRuntime().availableProcessors());
-        return of(config, () -> EventLoops.start(loops, "server-loop"));
+        return () -> EventLoops.start(loops, "server-loop");
     }
 
     /** Creates the configuration from settings, with the given event loops. */
     public static ServerConfig of(Config config, Supplier<EventLoops> eventLoops) {
+        return of(config, eventLoops, HostPort.parseList(String.join(",", config.get(ServerSettings.JOIN))));
+    }
+
+    private static ServerConfig of(Config config, Supplier<EventLoops> eventLoops, List<HostPort> join) {
         ProcessSettings.checkOrder(config, ProcessSettings.ELECTION_TIMEOUT_MIN, ProcessSettings.ELECTION_TIMEOUT_MAX);
         ProcessSettings.checkOrder(config, ServerSettings.BARRIER_HEDGE, ServerSettings.BARRIER_TIMEOUT);
-        List<HostPort> join = HostPort.parseList(String.join(",", config.get(ServerSettings.JOIN)));
+
         long credit = config.get(ServerSettings.STREAM_CREDIT).bytes();
         MemoryBudget memory = MemoryBudget.of(
                 config.get(ServerSettings.MEMORY_BUDGET).bytes(),

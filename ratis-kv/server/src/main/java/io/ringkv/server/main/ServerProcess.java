@@ -1,6 +1,7 @@
 package io.ringkv.server.main;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
 import io.ringkv.auth.AccessControl;
@@ -18,6 +19,8 @@ import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.gateway.Gateway;
+import io.ringkv.gateway.process.HostedManager;
+import io.ringkv.gateway.process.NodeHost;
 import io.ringkv.gateway.process.ProcessRuntime;
 import io.ringkv.gateway.process.ProcessRuntime.Role;
 import io.ringkv.metrics.ProcessMetrics;
@@ -93,6 +96,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -139,9 +143,17 @@ public final class ServerProcess implements AutoCloseable {
     private final ManagerAgent agent;
     private final Gateway gateway;
     private final ProcessRuntime<ServerIdentity> runtime;
+    private final boolean isNode;
+    private final Listener clientListener;
+    private final long listeningSinceNanos;
+    private final ServerClusterService clusterService;
+    private final List<ServerServiceDefinition> services;
+    private volatile @Nullable HostedManager manager;
     private volatile ByteString cluster;
 
-    private ServerProcess(ServerConfig config, ServerParts parts, CloseStack closing) throws IOException {
+    private ServerProcess(ServerConfig config, ServerParts parts, boolean isNode, CloseStack closing)
+            throws IOException {
+        this.isNode = isNode;
         this.config = config;
         this.parts = parts;
         this.closing = closing;
@@ -162,7 +174,8 @@ public final class ServerProcess implements AutoCloseable {
         EventLoop loop = loops.next();
         // Separate from the clients, so that their load does not delay heartbeats.
         EventLoops peerLoops = closing.add(EventLoops.start(1, "server-peers"));
-        Listener clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
+        this.clientListener = runtime.listenForClients(ports.client(), CLIENT_MESSAGE_BYTES_MAX);
+        this.listeningSinceNanos = clock.nanos();
         Listener peerListener = runtime.listenForPeers(ports.peer(), Limits.MAX_FRAME_BYTES, peerLoops);
         this.disk = DiskWatch.start(new DataDirectorySpace(directory.path()), config.disk());
         this.writeBuffers = new WriteBufferBudget(config.writeBufferBytes());
@@ -190,30 +203,51 @@ public final class ServerProcess implements AutoCloseable {
         this.kv = newKv(loops, barrier, freshness, timer);
         this.agent = newAgent(loops, random.nextLong(), contacts);
         closing.add(this::stopServing);
-        ServerClusterService clusterService =
-                closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
+        this.clusterService = closing.add(new ServerClusterService(maps, this::identity, loop, agent, channels));
         this.gateway = openGateway();
         startUpkeep(loops);
         maps.addListener(kv::ringEpochChanged);
         kv.setState(ServingState.SERVING);
-        serveClients(clientListener, loops, clusterService, channels, timer);
+        this.services = clientServices(loops, channels, timer);
+        if (!isNode) {
+            serveClients(null);
+        }
         agent.start();
     }
 
-    private void serveClients(
-            Listener listener,
-            EventLoops loops,
-            ServerClusterService clusterService,
-            ChannelCache channels,
-            ScheduledThreadPoolExecutor timer) {
-        listener.serve(access().guard(
-                        kv.bind(),
-                        runtime.health().bindService(loops),
-                        clusterService.bindService(),
-                        new AdminRelay(agent, channels).bindService(),
-                        new LossService(host.lossReports(), timer).bindService(),
-                        agent.discoveryService(),
-                        startCompaction().bindService()));
+    private List<ServerServiceDefinition> clientServices(
+            EventLoops loops, ChannelCache channels, ScheduledThreadPoolExecutor timer) {
+        return List.of(
+                kv.bind(),
+                runtime.health().bindService(loops),
+                clusterService.bindService(),
+                new AdminRelay(agent, channels).bindService(),
+                new LossService(host.lossReports(), timer).bindService(),
+                agent.discovery().bindService(),
+                startCompaction().bindService());
+    }
+
+    /** Serves the client port, together with the manager of this node or without one. */
+    public void serveClients(@Nullable HostedManager hosted) {
+        manager = hosted;
+        clusterService.useOwnManager(hosted == null ? null : hosted.status());
+        clientListener.serve(access().guard(
+                        Stream.concat(services.stream(), hosted == null ? Stream.empty() : hosted.services().stream())
+                                .toArray(ServerServiceDefinition[]::new)));
+    }
+
+    /** What this server shares with the manager of its node. */
+    public NodeHost asHost() {
+        return new NodeHost(
+                runtime,
+                clientListener,
+                addresses.client(),
+                listeningSinceNanos,
+                gateway,
+                host.lossReports(),
+                agent.discovery(),
+                () -> clusterId() != null,
+                this::serveClients);
     }
 
     /**
@@ -228,9 +262,18 @@ public final class ServerProcess implements AutoCloseable {
 
     /** Starts a server whose components are wrapped by {@code parts}. */
     public static ServerProcess start(ServerConfig config, ServerParts parts) {
+        return start(config, parts, false);
+    }
+
+    /** Starts the server of a node. Its client port answers {@code STARTING} until {@link #serveClients} is called. */
+    public static ServerProcess startInNode(ServerConfig config, ServerParts parts) {
+        return start(config, parts, true);
+    }
+
+    private static ServerProcess start(ServerConfig config, ServerParts parts, boolean isNode) {
         ServerFormatCheck.run(config.dataDirectory());
         return ProcessRuntime.start(Role.SERVER, closing -> {
-            ServerProcess process = new ServerProcess(config, parts, closing);
+            ServerProcess process = new ServerProcess(config, parts, isNode, closing);
             process.runtime.health().setRunning(true);
             LOG.info(
                     "event=server-started server={} client={} peer={} raft={} data={}",
@@ -387,7 +430,7 @@ public final class ServerProcess implements AutoCloseable {
         ClusterId joined = directory.identity().cluster();
         return closing.add(new ManagerAgent(
                 config.agent(),
-                new AgentIdentity(record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL),
+                new AgentIdentity(record(), joined, bootId, BuildVersion.withCommit(), LogFormat.HIGHEST_LEVEL, isNode),
                 parts.instructed(host, maps::current),
                 new ServerVitals(
                         disk, new ProcessHeap(config.memory(), host, writeBuffers), clock, wallClock, this::activity),
@@ -401,6 +444,9 @@ public final class ServerProcess implements AutoCloseable {
 
     private Gateway openGateway() throws IOException {
         ServerHealth.addChecks(runtime.health(), id(), maps, host, disk);
+        if (isNode) {
+            runtime.health().addReadiness("joined", () -> clusterId() != null);
+        }
         metrics().addSource(this::sample);
         List<String> neighbours =
                 shardMapFile().read().map(Gateway::clientAddresses).orElse(List.of());
@@ -424,12 +470,20 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private ProcessIdentity identity() {
-        return ProcessIdentity.newBuilder()
-                .setClusterId(cluster)
+        ProcessIdentity ofManager = managerIdentity();
+        return ofManager.toBuilder()
+                .setClusterId(cluster.isEmpty() ? ofManager.getClusterId() : cluster)
                 .setServer(record())
                 .setVersion(BuildVersion.withCommit())
                 .setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI)
                 .build();
+    }
+
+    private ProcessIdentity managerIdentity() {
+        HostedManager hosted = manager;
+        return hosted == null
+                ? ProcessIdentity.getDefaultInstance()
+                : hosted.identity().get();
     }
 
     private Vitals.Builder activity() {
@@ -443,12 +497,16 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private void sample(Samples samples) {
+        HostedManager hosted = manager;
+        if (hosted != null) {
+            hosted.metrics().accept(samples);
+        }
         samples.process(
-                "server",
+                isNode ? "node" : "server",
                 label(),
                 disk.freeBytes(),
                 disk.totalBytes(),
-                host.losses().size());
+                host.losses().size() + managerIdentity().getLossesCount());
         requests.sample(samples);
         ServerMetrics.sample(samples, readCache);
         host.node().metrics().sample(samples);
@@ -521,11 +579,16 @@ public final class ServerProcess implements AutoCloseable {
      */
     @Override
     public void close() {
-        runtime.health().setRunning(false);
-        agent.announceStop(ANNOUNCE_MILLIS);
+        announceStop();
         host.handLeadershipAway(config.stopTimeoutMillis());
         drain();
         closeQuickly();
+    }
+
+    /** Tells load balancers and the manager that this server is about to stop. */
+    public void announceStop() {
+        runtime.health().setRunning(false);
+        agent.announceStop(ANNOUNCE_MILLIS);
     }
 
     /** Stops admitting requests, and waits briefly for the admitted ones to be answered. */

@@ -88,7 +88,8 @@ abstract class AgentWithManagers {
                         cluster,
                         77,
                         "test",
-                        1),
+                        1,
+                        false),
                 host,
                 new ServerVitals(
                         DiskSpace.UNKNOWN,

@@ -62,6 +62,11 @@ public record ManagerRoster(
         return new ManagerRoster(members, List.of(), members.size(), 0, null, List.of());
     }
 
+    /** Raises the target number of members. */
+    public ManagerRoster wantingAtLeast(int count) {
+        return new ManagerRoster(members, standbys, Math.max(wanted, count), changes, change, dismissed);
+    }
+
     /** Ids of the members. */
     public Set<ManagerId> memberIds() {
         return members.stream().map(ManagerRecord::id).collect(Collectors.toCollection(TreeSet::new));

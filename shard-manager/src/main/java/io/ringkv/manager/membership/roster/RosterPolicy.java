@@ -87,13 +87,22 @@ public final class RosterPolicy {
         String gain = successor == null
                 ? "; without its failed members the group survives more failures"
                 : "; standby " + successor.label() + " replaces it";
-        return new ProposedChange(dead, false, "unresponsive for " + limits.replaceAfterMillis() + " ms" + gain);
+        return new ProposedChange(dead, false, "unresponsive for " + patienceMillis(roster, dead) + " ms" + gain);
     }
 
     /** Members that have been silent long enough, by id. */
     public List<ManagerRecord> down(ManagerRoster roster, MissedHeartbeatTracker silence) {
         return roster.members().stream()
-                .filter(member -> silence.silentMillis(member.id()) >= limits.replaceAfterMillis())
+                .filter(member -> silence.silentMillis(member.id()) >= patienceMillis(roster, member))
                 .toList();
+    }
+
+    /** A member whose address a standby has taken over has lost its data, so waiting for it gains nothing. */
+    private long patienceMillis(ManagerRoster roster, ManagerRecord member) {
+        boolean isSucceeded = roster.standbys().stream()
+                .anyMatch(standby -> standby.raftAddress().equals(member.raftAddress()));
+        return isSucceeded
+                ? Math.min(limits.standbySilentMillis(), limits.replaceAfterMillis())
+                : limits.replaceAfterMillis();
     }
 }

@@ -8,7 +8,7 @@ import io.ringkv.manager.state.event.StandbyForgotten;
 import java.util.Objects;
 
 /**
- * Removes a standby at an operator's request.
+ * Removes a standby at an operator's request, or after the removal of its node.
  *
  * @param manager who
  */

@@ -40,7 +40,8 @@ final class PlanDocumentTest {
                 "h:1",
                 "/a cluster",
                 FaultSchedule.plan(Arrays.asList(FaultKind.values()), -7, hour.toMillis()),
-                "no-barrier");
+                "no-barrier",
+                true);
     }
 
     @Test

@@ -32,6 +32,7 @@ final class ArchitectureRules {
             "manager.state",
             "manager.placement",
             "manager.operation",
+            "manager.node",
             "manager.membership.roster",
             "client.retry",
             "testing.lab.history",

@@ -77,7 +77,7 @@ final class DebianPackageIT {
     @Test
     void eachUnitStartsItsProcessWithThePackagedConfigurationAndChangesNoInstalledFile() throws Exception {
         Map<Path, FileTime> before = installed.changeTimes();
-        for (String kind : List.of("server", "manager")) {
+        for (String kind : List.of("node", "server", "manager")) {
             assertThat(installed.root.resolve("etc/ringkv/" + kind + ".yaml"))
                     .content()
                     .contains("\ndata: /var/lib/ringkv/" + kind + "\n");

@@ -12,19 +12,19 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
-/** No test runs the manifest, so this one keeps its arguments in step with the command line. */
+/** Keeps the manifest's arguments in step with the command line. {@code scripts/check-manifest} runs them. */
 final class KubernetesManifestTest {
     private static final Pattern ARGUMENTS = Pattern.compile(" args:\n((?: +- .*\n)+)");
 
     @Test
     void theCommandLineAcceptsTheArgumentsOfEachContainer() throws IOException {
-        assertThat(containers()).map(CommandLine::getCommandName).containsExactly("manager", "server", "bootstrap");
+        assertThat(containers()).map(CommandLine::getCommandName).containsExactly("node");
     }
 
     /** The HTTP port refuses unknown host names, and a pod advertises only one of its names. */
     @Test
-    void managersAndServersAnswerToTheNamesOfServicesAndPods() throws IOException {
-        assertThat(containers().subList(0, 2))
+    void nodesAnswerToTheNamesOfServicesAndPods() throws IOException {
+        assertThat(containers())
                 .map(command -> command.getParseResult().matchedOption("--http-allowed-hosts"))
                 .allSatisfy(option ->
                         assertThat(option.originalStringValues()).containsExactly("*.svc,*.svc.cluster.local"));

@@ -105,15 +105,17 @@ final class ClusterDirectory {
                     "Faults need a cluster with one process per server. Create it with " + Scripts.CLUSTER
                             + " up --per-jvm 1");
         }
-        List<String> servers = running("s");
-        List<String> managers = running("m");
+        boolean hasNodes = "yes".equals(settings.get("NODES"));
+        String prefix = hasNodes ? "n" : "s";
+        List<String> servers = running(prefix);
+        List<String> managers = hasNodes ? servers : running("m");
         if (servers.isEmpty() || managers.isEmpty()) {
             throw new RingKvException(
                     ErrorCode.UNAVAILABLE,
                     "Faults need a running server and a running manager, but the cluster in " + directory
                             + " is running " + servers.size() + " servers and " + managers.size() + " managers");
         }
-        int last = numbers("s").stream().mapToInt(Integer::intValue).max().orElse(0);
+        int last = numbers(prefix).stream().mapToInt(Integer::intValue).max().orElse(0);
         return new MemberIds(servers, managers, Math.max(last, number("SERVERS")) + 1);
     }
 

@@ -91,6 +91,12 @@ public final class LabRunCommand extends RingKvTask {
     private int servers;
 
     @Option(
+            names = "--nodes",
+            paramLabel = "N",
+            description = "Like --servers, but each process is a node: a server and a manager.")
+    private int nodes;
+
+    @Option(
             names = "--time",
             paramLabel = "TIME",
             description = "Duration of the load, such as 60s. Default: 60s. At most 24h.")
@@ -208,6 +214,14 @@ public final class LabRunCommand extends RingKvTask {
         if (!sabotage.isEmpty()) {
             takeStandardRun(SabotageNames.of(sabotage).run());
         }
+        if (isGiven("--nodes")) {
+            if (isGiven("--servers") || nodes < 3 || nodes > MOST_SERVERS) {
+                throw new RingKvException(
+                        ErrorCode.INVALID_ARGUMENT,
+                        "--nodes must be 3 to " + MOST_SERVERS + ", and cannot be combined with --servers");
+            }
+            servers = nodes;
+        }
         boolean hasFaults = !nemesis.equals(List.of("none"));
         boolean ownCluster = servers > 0 || (hasFaults && cluster == null);
         if (ownCluster && (cluster != null || !endpoints.isEmpty())) {
@@ -273,18 +287,18 @@ public final class LabRunCommand extends RingKvTask {
                     ErrorCode.INVALID_ARGUMENT, "--servers " + count + " is out of bounds: 3 to " + MOST_SERVERS);
         }
         List<FaultKind> kinds = NemesisNames.possible(nemesis, context().environment(), printer);
-        return new PlanDocument(plan, count, "", "", schedule(kinds, printer), sabotage);
+        return new PlanDocument(plan, count, "", "", schedule(kinds, printer), sabotage, nodes > 0);
     }
 
     private PlanDocument onOther(RunPlan plan, RunPrinter printer) {
         if (cluster == null) {
-            return new PlanDocument(plan, 0, endpoints(), "", List.of(), "");
+            return new PlanDocument(plan, 0, endpoints(), "", List.of(), "", false);
         }
         ClusterDirectory named = ClusterDirectory.read(cluster);
         List<FaultKind> kinds = NemesisNames.possibleOn(named, dispensable, nemesis, printer);
         List<Fault> schedule = schedule(kinds, printer);
         return new PlanDocument(
-                plan, 0, endpoints(), cluster.toAbsolutePath().normalize().toString(), schedule, "");
+                plan, 0, endpoints(), cluster.toAbsolutePath().normalize().toString(), schedule, "", false);
     }
 
     private List<Fault> schedule(List<FaultKind> kinds, RunPrinter printer) {

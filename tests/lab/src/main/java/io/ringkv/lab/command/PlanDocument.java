@@ -33,9 +33,16 @@ import org.jspecify.annotations.Nullable;
  * @param cluster directory of the existing cluster that gets the faults; empty for a temporary cluster
  * @param schedule the faults
  * @param sabotage name of the deliberate bug in the servers or clients; empty if there is none
+ * @param nodes whether the servers of the temporary cluster are nodes
  */
 record PlanDocument(
-        RunPlan plan, int servers, String endpoints, String cluster, List<Fault> schedule, String sabotage) {
+        RunPlan plan,
+        int servers,
+        String endpoints,
+        String cluster,
+        List<Fault> schedule,
+        String sabotage,
+        boolean nodes) {
     private static final String FILE = "run.json";
 
     PlanDocument {
@@ -51,12 +58,12 @@ record PlanDocument(
                 plan.keys(),
                 PlannedRun.newName(plan.workload(), plan.load().seed()),
                 plan.operationsMax());
-        return new PlanDocument(changed, servers, endpoints, cluster, faults, sabotage);
+        return new PlanDocument(changed, servers, endpoints, cluster, faults, sabotage, nodes);
     }
 
     /** The same where the cluster is now. */
     PlanDocument at(String addresses) {
-        return new PlanDocument(plan, servers, addresses, cluster, schedule, sabotage);
+        return new PlanDocument(plan, servers, addresses, cluster, schedule, sabotage, nodes);
     }
 
     void write(Path directory) throws IOException {
@@ -65,6 +72,7 @@ record PlanDocument(
         document.put("nemesis", FaultKind.names(schedule));
         document.put("schedule", schedule.stream().map(PlanDocument::describe).toList());
         document.put("servers", servers);
+        document.put("layout", nodes ? "nodes" : "separate");
         document.put("sabotage", sabotage);
         document.put("seed", Long.toString(plan.load().seed()));
         document.put("timeMillis", plan.time().toMillis());
@@ -139,7 +147,14 @@ record PlanDocument(
         // Runs of earlier releases have none.
         String sabotage = map.get("sabotage") instanceof String known ? known : "";
         String cluster = map.get("cluster") instanceof String known ? known : "";
-        return new PlanDocument(plan, number(map, "servers"), text(map, "endpoints"), cluster, schedule, sabotage);
+        return new PlanDocument(
+                plan,
+                number(map, "servers"),
+                text(map, "endpoints"),
+                cluster,
+                schedule,
+                sabotage,
+                "nodes".equals(map.get("layout")));
     }
 
     private static Fault fault(Map<?, ?> map) {

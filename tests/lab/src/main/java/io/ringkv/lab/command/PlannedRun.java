@@ -176,8 +176,8 @@ final class PlannedRun {
         if (!fsyncs()) {
             capabilities.add(Capability.SYNCS);
         }
-        printer.say("starting " + servers + " servers and " + managers + " managers in " + directory.path()
-                + (capabilities.isEmpty() ? "" : ", with " + capabilities));
+        printer.say("starting " + servers + (document.nodes() ? " nodes" : " servers and " + managers + " managers")
+                + " in " + directory.path() + (capabilities.isEmpty() ? "" : ", with " + capabilities));
         Map<String, String> settings = TemporaryCluster.settings(document, environment);
         directory.writeEnvironment(settings);
         try (ProcessCluster own = TemporaryCluster.start(directory.path(), document, capabilities, settings)) {
@@ -185,13 +185,16 @@ final class PlannedRun {
                 own.command(List.of("sync", "never", "servers"));
             }
             String addresses = ClusterDirectory.read(own.directory()).endpoints();
-            new PlanDocument(document.plan(), servers, addresses, "", document.schedule(), document.sabotage())
-                    .write(directory.path());
+            document.at(addresses).write(directory.path());
             printer.say(document.schedule().size() + " faults are scheduled");
             RunResult result;
             try (RingKvClient observer = connect(addresses)) {
                 Nemesis faults = new Nemesis(
-                        own, document.schedule(), observer, MemberIds.first(servers, managers), printer::fault);
+                        own,
+                        document.schedule(),
+                        observer,
+                        document.nodes() ? MemberIds.firstNodes(servers) : MemberIds.first(servers, managers),
+                        printer::fault);
                 result = run(directory, addresses, faults);
                 sayWhetherHealed(faults);
             }

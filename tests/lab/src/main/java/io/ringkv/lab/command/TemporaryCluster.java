@@ -59,10 +59,16 @@ final class TemporaryCluster {
                 script(settings), run.resolve("cluster").toAbsolutePath(), run.resolve("cluster.log"), settings);
         try {
             // With many servers scripts/cluster shares processes by default, but faults target single servers.
-            List<String> more = new ArrayList<>(document.schedule().isEmpty() ? List.of() : List.of("--per-jvm", "1"));
+            List<String> more = new ArrayList<>(
+                    document.schedule().isEmpty() || document.nodes() ? List.of() : List.of("--per-jvm", "1"));
             // The same shards on every machine, so that a run can be replayed, and leaders on every server.
             more.addAll(List.of("--shards", Integer.toString(2 * document.servers()), "--auto-split", "off"));
-            cluster.up(document.servers(), MANAGERS, freePorts(document.servers()), capabilities, more);
+            cluster.up(
+                    document.servers(),
+                    document.nodes() ? 0 : MANAGERS,
+                    freePorts(document.servers()),
+                    capabilities,
+                    more);
             return cluster;
         } catch (IOException e) {
             cluster.close();

@@ -75,7 +75,7 @@ enum Damage {
             for (Path file : files.filter(Files::isRegularFile).sorted().toList()) {
                 String path = directory.relativize(file).toString();
                 if (Files.size(file) > 0
-                        && !path.startsWith("quarantine")
+                        && !path.contains("quarantine")
                         && !WITHOUT_MEANING.contains(String.valueOf(file.getFileName()))) {
                     kinds.computeIfAbsent(kind(path), kind -> new ArrayList<>()).add(file);
                 }

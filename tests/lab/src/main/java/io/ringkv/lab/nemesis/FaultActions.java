@@ -104,7 +104,9 @@ final class FaultActions {
         }
         // Of three servers each is the neighbour of both others.
         boolean isNoRing = members.servers().size() <= 3 && fault.variant().equals(Partition.RING.toString());
-        Partition partition = isNoRing ? Partition.MINORITY : Partition.named(fault.variant());
+        // A node cannot be cut off from the managers alone.
+        boolean hasNoManagers = members.areNodes() && fault.variant().equals(Partition.UNMANAGED.toString());
+        Partition partition = isNoRing || hasNoManagers ? Partition.MINORITY : Partition.named(fault.variant());
         List<Link> links = partition.links(members.servers(), members.managers(), chosen, fault.choice());
         return new CommandFault(
                 cluster,

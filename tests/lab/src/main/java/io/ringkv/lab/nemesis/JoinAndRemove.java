@@ -21,7 +21,7 @@ final class JoinAndRemove implements FaultAction {
     JoinAndRemove(ProcessCluster cluster, Members members, int number, BooleanSupplier ended) {
         this.cluster = cluster;
         this.members = members;
-        this.server = "s" + number;
+        this.server = (members.areNodes() ? "n" : "s") + number;
         this.ended = ended;
     }
 

@@ -47,9 +47,14 @@ final class Members {
         return servers;
     }
 
-    /** Ids of all managers. */
+    /** Ids of the managers that are processes of their own. */
     List<String> managers() {
-        return managers;
+        return areNodes() ? List.of() : managers;
+    }
+
+    /** Whether each process is a server and a manager. */
+    boolean areNodes() {
+        return servers.equals(managers);
     }
 
     /** Names of the members that a fault targets. If a role cannot be resolved, the fault's choice decides. */
@@ -59,8 +64,30 @@ final class Members {
             case ALL_SERVERS -> servers;
             case LEADER -> oneOf(servers, busiestLeader(), fault.choice());
             case MANAGER_LEADER -> oneOf(managers, managerLeader(), fault.choice());
-            case MANAGER_MAJORITY -> some(managers, managers.size() / 2 + 1, fault.choice());
+            case MANAGER_MAJORITY -> {
+                List<String> group = areNodes() ? votingNodes() : managers;
+                yield some(group, group.size() / 2 + 1, fault.choice());
+            }
         };
+    }
+
+    /** The nodes whose managers are no standbys; all nodes if that is unknown. */
+    private List<String> votingNodes() {
+        ClusterStatus status = status();
+        List<String> voting = status == null
+                ? List.of()
+                : status.getManagersList().stream()
+                        .filter(manager -> !manager.getStandby())
+                        .map(Members::processOf)
+                        .filter(managers::contains)
+                        .sorted()
+                        .toList();
+        return voting.isEmpty() ? managers : voting;
+    }
+
+    /** A manager that has replaced its former identity has a number after its label. */
+    private static String processOf(ManagerStatus manager) {
+        return manager.getManager().getLabel().replaceFirst("-\\d+$", "");
     }
 
     /** The member that has the role, if it may be targeted. */
@@ -103,7 +130,7 @@ final class Members {
                 ? null
                 : status.getManagersList().stream()
                         .filter(ManagerStatus::getLeader)
-                        .map(manager -> manager.getManager().getLabel())
+                        .map(Members::processOf)
                         .findFirst()
                         .orElse(null);
     }
@@ -232,7 +259,7 @@ final class Members {
         List<ManagerStatus> voters = status.getManagersList().stream()
                 .filter(manager -> !manager.getStandby())
                 .toList();
-        managersWanted = Math.max(managersWanted, voters.size());
+        managersWanted = Math.max(Math.max(managersWanted, status.getManagersWanted()), voters.size());
         return voters.size() == managersWanted && voters.stream().allMatch(ManagerStatus::getReachable);
     }
 

@@ -64,20 +64,19 @@ public final class ProcessCluster implements AutoCloseable {
     /**
      * Creates the cluster and waits until it is ready. From then on it does not outlive this process.
      *
+     * @param managers 0 to make each server a node
      * @param capabilities the capabilities to create it with
      * @param more flags for {@code scripts/cluster up}
      */
     public void up(int servers, int managers, int basePort, Set<Capability> capabilities, List<String> more)
             throws IOException, InterruptedException {
         Runtime.getRuntime().addShutdownHook(atExit);
-        List<String> words = new ArrayList<>(List.of(
-                "up",
-                "--servers",
-                Integer.toString(servers),
-                "--managers",
-                Integer.toString(managers),
-                "--base-port",
-                Integer.toString(basePort)));
+        List<String> words = new ArrayList<>(List.of("up"));
+        words.addAll(
+                managers == 0
+                        ? List.of("--nodes", Integer.toString(servers))
+                        : List.of("--servers", Integer.toString(servers), "--managers", Integer.toString(managers)));
+        words.addAll(List.of("--base-port", Integer.toString(basePort)));
         words.addAll(more);
         capabilities.forEach(capability -> words.add(capability.flag()));
         run(words);

@@ -28,9 +28,17 @@ final class Rejoin {
         this.ended = ended;
     }
 
+    /** Whether the members are nodes, which replace their former identities by themselves. */
+    boolean isAutomatic() {
+        return members.areNodes();
+    }
+
     /** The member may run, refused by the others; its data is gone. */
     void perform(String member) throws IOException, InterruptedException {
-        if (members.managers().contains(member)) {
+        if (isAutomatic()) {
+            cluster.command(List.of("start", member));
+            members.await(() -> members.problem() == null && members.haveAllManagers(), TIMEOUT, ended);
+        } else if (members.managers().contains(member)) {
             cluster.command(List.of("start", member));
             members.await(members::haveAllManagers, TIMEOUT, ended);
         } else {

@@ -36,7 +36,7 @@ final class Wipe implements FaultAction {
         cluster.command(List.of("kill", server));
         cluster.command(List.of("wipe", server));
         wiped = true;
-        if (cluster.tryCommand(List.of("start", server, "--timeout", REFUSED_AFTER_SECONDS))) {
+        if (!rejoin.isAutomatic() && cluster.tryCommand(List.of("start", server, "--timeout", REFUSED_AFTER_SECONDS))) {
             throw new IOException(
                     server + " has lost its data and was admitted although its former identity was not removed");
         }

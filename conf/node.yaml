@@ -1,0 +1,32 @@
+# Settings of a RingKV node, with their defaults. Remove the # in front of a setting to change it.
+#
+# A node also takes every other setting of server.yaml and manager.yaml, such as those of TLS.
+# `ringkv node --help` describes them all.
+
+# Data directory; created if missing.
+#data: data/node
+
+# The first nodes of the cluster, such as kv1,kv2,kv3; the same list on every host.
+#peers: ""
+
+# Instead of peers: any nodes of an existing cluster. With neither, the node is a store of its own.
+#join: ""
+
+# If empty, the node finds its address from peers or join, or else listens on 127.0.0.1.
+#listen-host: ""
+#advertise-host: ""
+
+# The port for clients. HTTP is on +3, and other nodes also use +1, +2, +6 and +7.
+#base-port: 7400
+
+# A name that is unique in the cluster, and a failure domain such as a rack.
+#label: ""
+#zone: ""
+
+# Used only when a cluster is formed. With 0, the number fits the nodes.
+#initial.shards: 0
+#initial.replication-factor: 0
+#initial.auto-split: "on"
+
+# How long an empty node listens for a cluster that it belonged to, before it may form a new one.
+#initial.wait: 2s

@@ -1,0 +1,34 @@
+package io.ringkv.app;
+
+import io.ringkv.process.config.Config;
+import io.ringkv.process.config.Settings;
+import io.ringkv.server.main.ServerParts;
+import picocli.CommandLine.Command;
+
+/** Implements {@code ringkv node}, which runs a server and a manager in one process. */
+@Command(
+        name = "node",
+        description = {
+            "Run a node, which is a server and a manager, until it is stopped.",
+            "Nodes with the same --peers form a cluster once all of them run. --join adds a node to a cluster."
+                    + " With neither, the node is a store of its own, which becomes fault-tolerant when two more join."
+        },
+        footer = {
+            "",
+            "Examples:",
+            "  ringkv node --data /var/lib/ringkv/node",
+            "  ringkv node --data /var/lib/ringkv/node --peers kv1,kv2,kv3",
+            "  ringkv node --data /var/lib/ringkv/node --join kv1"
+        })
+final class NodeCommand extends ProcessCommand {
+
+    @Override
+    protected Settings settings() {
+        return NodeSettings.all();
+    }
+
+    @Override
+    protected RunningProcess start(Config config) {
+        return NodeProcess.start(config, ServerParts.STANDARD);
+    }
+}

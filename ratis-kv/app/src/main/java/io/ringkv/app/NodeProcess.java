@@ -1,0 +1,85 @@
+package io.ringkv.app;
+
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.process.NodeHost;
+import io.ringkv.manager.bootstrap.FormationSettings;
+import io.ringkv.manager.main.ManagerConfig;
+import io.ringkv.manager.main.ManagerFormatCheck;
+import io.ringkv.manager.main.ManagerProcess;
+import io.ringkv.process.config.Config;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.main.ServerProcess;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A running node: a server, and a manager behind the same client and HTTP ports. Closed by one thread. */
+final class NodeProcess implements RunningProcess {
+
+    private static final Logger LOG = LoggerFactory.getLogger(NodeProcess.class);
+
+    private final ServerProcess server;
+    private final RestartingManager manager;
+
+    private NodeProcess(ServerProcess server, RestartingManager manager) {
+        this.server = server;
+        this.manager = manager;
+        var unused = manager.failure().thenAcceptAsync(this::managerFailed);
+    }
+
+    /** Returns once all ports are open. The node forms or joins its cluster in the background. */
+    static NodeProcess start(Config config, ServerParts parts) {
+        NodeSettings settings = new NodeSettings(config, NodeAddress.Network.SYSTEM);
+        ManagerConfig manager = settings.manager();
+        // Before the server changes anything in a directory of a newer release.
+        ManagerFormatCheck.run(manager.dataDirectory());
+        ServerProcess server = ServerProcess.startInNode(settings.server(), parts);
+        try {
+            NodeHost host = server.asHost();
+            ManagerConfig hosted = manager.withPorts(
+                    host.clientPort().port(),
+                    manager.ports().peer(),
+                    manager.ports().raft());
+            FormationSettings formation = settings.formation(host.clientAddress());
+            return new NodeProcess(
+                    server, new RestartingManager(() -> ManagerProcess.startInNode(hosted, host, formation)));
+        } catch (RuntimeException e) {
+            server.closeQuickly();
+            throw e;
+        }
+    }
+
+    private void managerFailed(RingKvException reason) {
+        if (reason.code() == ErrorCode.MANAGER_REMOVED) {
+            LOG.warn("event=node-without-manager reason=\"an operator removed its manager; its server keeps running\"");
+            server.serveClients(null);
+            manager.close();
+        } else {
+            server.failure().complete(reason);
+        }
+    }
+
+    ServerProcess server() {
+        return server;
+    }
+
+    @Override
+    public String description() {
+        return ("node " + server.label()).strip() + " (" + server.id() + ") listens on "
+                + server.addresses().client();
+    }
+
+    @Override
+    public CompletableFuture<RingKvException> failure() {
+        return server.failure();
+    }
+
+    /** The manager goes first, because it uses the server's port and certificates. */
+    @Override
+    public void close() {
+        server.announceStop();
+        manager.close();
+        server.close();
+    }
+}

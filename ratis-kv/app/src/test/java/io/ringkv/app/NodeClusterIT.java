@@ -1,0 +1,254 @@
+package io.ringkv.app;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.ringkv.client.BlockingRingKvClient;
+import io.ringkv.client.Bytes;
+import io.ringkv.common.Await;
+import io.ringkv.common.file.DurableFiles;
+import io.ringkv.common.health.ClusterHealth;
+import io.ringkv.common.id.ClusterId;
+import io.ringkv.common.id.GroupId;
+import io.ringkv.common.id.ServerId;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.process.config.ConfigLoader;
+import io.ringkv.rpc.ClusterGrpc;
+import io.ringkv.rpc.ClusterStatus;
+import io.ringkv.rpc.GetStatusRequest;
+import io.ringkv.rpc.IdentifyRequest;
+import io.ringkv.rpc.ManagerGrpc;
+import io.ringkv.rpc.ManagerJoinRequest;
+import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.support.HostPort;
+import io.ringkv.server.main.ServerParts;
+import io.ringkv.server.main.ServerProcess;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Nodes in one JVM. */
+final class NodeClusterIT {
+
+    @TempDir
+    @SuppressWarnings("NullAway.Init") // set by JUnit
+    private Path directory;
+
+    private final Map<Integer, NodeProcess> nodes = new HashMap<>();
+    private final int basePort = freePorts();
+
+    @AfterEach
+    void stopAll() {
+        List.copyOf(nodes.keySet()).forEach(this::stop);
+    }
+
+    @Test
+    void oneNodeGrowsToThreeAndRejoinsWhenEmptiedAlthoughItHasNoPeers() throws IOException {
+        start(0, "initial.wait", "0s");
+        put(0);
+        stop(0);
+        start(0);
+        start(1, "join", address(0));
+        start(2, "join", address(1));
+        ClusterStatus grown = awaitWhole(2);
+
+        ServerId former = server(0).id();
+        empty(0);
+        start(0, "initial.wait", "30s");
+
+        ClusterStatus repaired = awaitWhole(0);
+        assertThat(repaired.getClusterId()).isEqualTo(grown.getClusterId());
+        assertThat(server(0).id()).isNotEqualTo(former);
+        assertThat(server(0).label()).isEqualTo("n0");
+        assertThat(server(0).metrics().scrape().toCompletableFuture().join())
+                .contains("role=\"node\"", "\nringkv_manager_is_leader ", "\nringkv_replicas{");
+        assertHasValue(0);
+    }
+
+    @Test
+    void twoEmptiedNodesWaitForTheThirdAndTakeItsCluster() throws IOException {
+        IntStream.range(0, 3).forEach(this::startPeer);
+        put(0);
+        ClusterId cluster = IdMessages.clusterId(awaitWhole(2).getClusterId());
+        stop(2);
+        empty(0);
+        empty(1);
+
+        startPeer(0);
+        startPeer(1);
+        assertThat(identify(0).getFormation().getUnclaimed()).isTrue();
+        startPeer(2);
+
+        for (int emptied : List.of(0, 1)) {
+            Await.until(() -> server(emptied).shardMap() != null);
+            assertThat(Objects.requireNonNull(server(emptied).shardMap()).cluster())
+                    .isEqualTo(cluster);
+        }
+    }
+
+    /** Two nodes have accepted a bootstrap when all stop. If one of them loses its data, the bootstrap cannot be resumed. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anInterruptedFormationEndsInOneCluster(boolean losesData) throws IOException {
+        ManagerJoinRequest.Builder join = ManagerJoinRequest.newBuilder()
+                .setClusterId(IdMessages.toBytes(new ClusterId(UUID.randomUUID())))
+                .setGroupId(IdMessages.toBytes(new GroupId(UUID.randomUUID())))
+                .setSettings(io.ringkv.rpc.ClusterSettings.newBuilder()
+                        .setExpectedServers(3)
+                        .setShards(1)
+                        .setReplicationFactor(3)
+                        .setAutoSplit(true));
+        for (int node = 0; node < 3; node++) {
+            start(node, "join", address(0));
+            join.addManagers(identify(node).getManager());
+        }
+        for (int node : List.of(0, 1)) {
+            var unused =
+                    call(node, channel -> ManagerGrpc.newBlockingStub(channel).join(join.build()));
+        }
+        if (losesData) {
+            empty(1);
+        }
+        stopAll();
+
+        IntStream.range(0, 3).forEach(this::startPeer);
+
+        assertThat(awaitWhole(0).getClusterId().equals(join.getClusterId())).isEqualTo(!losesData);
+    }
+
+    private void startPeer(int node) {
+        start(node, "peers", String.join(",", address(2), address(0), address(1)), "initial.wait", "0s");
+    }
+
+    private void start(int node, String... settings) {
+        Map<String, String> flags = new HashMap<>(Map.of(
+                "data",
+                directory.resolve("n" + node).toString(),
+                "label",
+                "n" + node,
+                "base-port",
+                Integer.toString(basePort + 10 * node),
+                "initial.shards",
+                "1",
+                "stop-timeout",
+                "200ms",
+                "memory.budget",
+                "64MiB"));
+        for (int i = 0; i < settings.length; i += 2) {
+            flags.put(settings[i], settings[i + 1]);
+        }
+        nodes.put(
+                node,
+                NodeProcess.start(
+                        new ConfigLoader(NodeSettings.all()).flags(flags).load(), ServerParts.STANDARD));
+    }
+
+    private void stop(int node) {
+        Objects.requireNonNull(nodes.remove(node)).close();
+    }
+
+    private void empty(int node) throws IOException {
+        stop(node);
+        DurableFiles.deleteTree(directory.resolve("n" + node));
+    }
+
+    private ServerProcess server(int node) {
+        return Objects.requireNonNull(nodes.get(node)).server();
+    }
+
+    private String address(int node) {
+        return "127.0.0.1:" + (basePort + 10 * node);
+    }
+
+    private void put(int node) {
+        awaitStatus(node, status -> ClusterHealth.of(status).whyNotReady() == null);
+        try (BlockingRingKvClient client = BlockingRingKvClient.connect(address(node))) {
+            client.put("hello", "world");
+        }
+    }
+
+    private void assertHasValue(int node) {
+        try (BlockingRingKvClient client = BlockingRingKvClient.connect(address(node))) {
+            assertThat(client.get("hello").value()).contains(Bytes.utf8("world"));
+        }
+    }
+
+    /** Waits until the three running nodes are the managers, and each has a healthy replica. */
+    private ClusterStatus awaitWhole(int node) {
+        Set<Long> running =
+                nodes.keySet().stream().map(each -> server(each).id().value()).collect(Collectors.toSet());
+
+        return awaitStatus(
+                node,
+                status -> status.getManagersCount() == 3
+                        && status.getManagersList().stream()
+                                .allMatch(manager -> manager.getReachable() && !manager.getStandby())
+                        && status.getPlaced()
+                        && status.getOperationsCount() == 0
+                        && status.getShardsList().stream()
+                                .allMatch(shard -> shard.getHealthyReplicas() == 3
+                                        && Set.copyOf(shard.getCommittedVotersList())
+                                                .equals(running)));
+    }
+
+    private ClusterStatus awaitStatus(int node, Predicate<ClusterStatus> condition) {
+        Await.until(
+                "the status",
+                () -> condition.test(status(node)),
+                () -> status(node).toString());
+        return status(node);
+    }
+
+    private ClusterStatus status(int node) {
+        try {
+            return call(
+                    node,
+                    channel -> ClusterGrpc.newBlockingStub(channel).getStatus(GetStatusRequest.getDefaultInstance()));
+        } catch (StatusRuntimeException notFormed) {
+            return ClusterStatus.getDefaultInstance();
+        }
+    }
+
+    private ProcessIdentity identify(int node) {
+        return call(
+                node, channel -> ClusterGrpc.newBlockingStub(channel).identify(IdentifyRequest.getDefaultInstance()));
+    }
+
+    private <T> T call(int node, Function<ManagedChannel, T> call) {
+        return call.apply(server(node).gateway().memberChannels().to(HostPort.parse(address(node))));
+    }
+
+    /** Peers must be named before they start. This range is below the ephemeral ports and those of other tests. */
+    private static int freePorts() {
+        return IntStream.iterate(6_100, base -> base + 30)
+                .limit(20)
+                .filter(base -> IntStream.range(base, base + 30).allMatch(NodeClusterIT::isFree))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException taken) {
+            return false;
+        }
+    }
+}

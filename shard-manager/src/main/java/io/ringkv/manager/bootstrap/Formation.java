@@ -1,0 +1,190 @@
+package io.ringkv.manager.bootstrap;
+
+import io.ringkv.common.concurrent.Threads;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.id.ManagerId;
+import io.ringkv.common.shardmap.ShardMap;
+import io.ringkv.common.time.NanoClock;
+import io.ringkv.common.wire.IdMessages;
+import io.ringkv.common.wire.ShardMapMessages;
+import io.ringkv.gateway.Gateway;
+import io.ringkv.gateway.process.NodeHost;
+import io.ringkv.manager.node.FormationRule;
+import io.ringkv.manager.node.FormationRule.Action;
+import io.ringkv.manager.node.FormationRule.Step;
+import io.ringkv.manager.state.BootstrapRecord;
+import io.ringkv.rpc.BootstrapReply;
+import io.ringkv.rpc.FormationState;
+import io.ringkv.rpc.ProcessIdentity;
+import io.ringkv.rpc.support.ChannelCache;
+import io.ringkv.rpc.support.HostPort;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gets a node its first shard map: from a cluster that calls it, or by carrying out {@link FormationRule}. Meanwhile the
+ * node's server asks the configured addresses for a map. Thread-safe; it runs on a thread of its own, which blocks.
+ */
+public final class Formation implements AutoCloseable {
+
+    private static final Logger LOG = LoggerFactory.getLogger(Formation.class);
+    private static final long ROUND_MILLIS = 100;
+    private static final long RETRY_MILLIS = 500;
+
+    /** Leaves a group that has already logged the cluster's creation the time to elect a leader and apply it. */
+    private static final int ROUNDS_BEFORE_ABANDONING = 50;
+
+    private final FormationSettings settings;
+    private final NodeHost host;
+    private final ManagerId self;
+    private final Membership membership;
+    private final Bootstrap bootstrap;
+    private final ManagerPeers peers;
+    private final NanoClock clock;
+    private final ScheduledExecutorService thread = Threads.timer("formation");
+    private final AtomicReference<List<String>> callers = new AtomicReference<>(List.of());
+    private volatile long calledNanos;
+    private int hopelessRounds;
+    private String logged = "";
+
+    /** Does nothing until it is started. */
+    public Formation(
+            FormationSettings settings,
+            NodeHost host,
+            ManagerId self,
+            Membership membership,
+            Bootstrap bootstrap,
+            ChannelCache channels,
+            NanoClock clock) {
+        this.settings = settings;
+        this.host = host;
+        this.self = self;
+        this.membership = membership;
+        this.bootstrap = bootstrap;
+        this.peers = new ManagerPeers(channels);
+        this.clock = clock;
+        this.calledNanos = clock.nanos();
+    }
+
+    /** To be called once the client port serves. */
+    public void start() {
+        if (!host.clientPort().hasRefusedDiscovery() && List.of().equals(callers.get())) {
+            calledNanos = host.listeningSinceNanos();
+        }
+        thread.execute(this::run);
+    }
+
+    /** Notes that a process of some cluster has called, and the client addresses that it named. */
+    public void calledBy(List<String> addresses) {
+        calledNanos = clock.nanos();
+        if (!addresses.isEmpty()) {
+            callers.set(addresses);
+        }
+    }
+
+    /** Adds the state of the formation to this node's identity, unless it is over. */
+    public ProcessIdentity addTo(ProcessIdentity identity) {
+        boolean isUnclaimed = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - calledNanos) >= settings.waitMillis();
+        return isOver()
+                ? identity
+                : identity.toBuilder()
+                        .setFormation(FormationState.newBuilder()
+                                .addAllPeers(settings.peers())
+                                .setUnclaimed(isUnclaimed))
+                        .build();
+    }
+
+    private boolean isOver() {
+        return host.runtime().maps().current().isPresent() || host.hasJoined().getAsBoolean();
+    }
+
+    private void run() {
+        if (isOver()) {
+            thread.shutdown();
+            return;
+        }
+        long delayMillis = ROUND_MILLIS;
+        try {
+            callers.getAndSet(List.of()).forEach(this::joinIfListed);
+            if (!settings.peers().isEmpty() && !membership.joinedLater()) {
+                round();
+            }
+        } catch (RuntimeException e) {
+            log(String.valueOf(e.getMessage()));
+            delayMillis = RETRY_MILLIS;
+        }
+        var unused = thread.schedule(this::run, delayMillis, TimeUnit.MILLISECONDS);
+    }
+
+    /** A caller that only has this address among its settings does not get to decide where this node belongs. */
+    private void joinIfListed(String caller) {
+        var unused = peers.shardMap(HostPort.parse(caller))
+                .thenAcceptAsync(
+                        reply -> {
+                            ShardMap map = ShardMapMessages.fromMessage(reply.getShardMap());
+                            if (!isOver() && Gateway.clientAddresses(map).contains(host.clientAddress())) {
+                                LOG.info("event=cluster-found cluster={} caller={}", map.cluster(), caller);
+                                host.runtime().maps().publish(map);
+                            }
+                        },
+                        thread);
+    }
+
+    private void round() {
+        BootstrapRecord accepted = membership.bootstrapRecord();
+        Set<Long> committedTo = accepted == null
+                ? Set.of()
+                : accepted.managers().stream()
+                        .map(manager -> manager.id().value())
+                        .collect(Collectors.toSet());
+        Map<String, CompletableFuture<ProcessIdentity>> calls = new LinkedHashMap<>();
+        settings.peers().forEach(peer -> calls.put(peer, peers.identify(HostPort.parse(peer))));
+        Map<String, ProcessIdentity> answers = new HashMap<>();
+        String cause = "";
+        for (Map.Entry<String, CompletableFuture<ProcessIdentity>> call : calls.entrySet()) {
+            try {
+                answers.put(call.getKey(), ManagerPeers.await(call.getValue(), "asking " + call.getKey()));
+            } catch (RingKvException e) {
+                cause = cause.isEmpty() ? "; " + e.getMessage() : cause;
+            }
+        }
+        Step step = FormationRule.next(self.value(), committedTo, settings.peers(), answers);
+        if (!step.reason().equals(logged) && step.action() != Action.BOOTSTRAP) {
+            logged = step.reason();
+            LOG.info("event=formation-waiting reason=\"{}{}\"", logged, cause);
+        }
+        hopelessRounds = step.action() == Action.ABANDON ? hopelessRounds + 1 : 0;
+        if (isOver()) {
+            return;
+        }
+        if (hopelessRounds >= ROUNDS_BEFORE_ABANDONING) {
+            membership.supersede();
+        } else if (step.action() == Action.BOOTSTRAP) {
+            BootstrapReply reply = ManagerPeers.await(
+                    bootstrap.bootstrap(settings.request()).toCompletableFuture(), "forming the cluster");
+            LOG.info("event=cluster-formed cluster={}", IdMessages.clusterId(reply.getClusterId()));
+        }
+    }
+
+    private void log(String failure) {
+        if (!failure.equals(logged)) {
+            logged = failure;
+            LOG.warn("event=formation-failed reason=\"{}\"", failure);
+        }
+    }
+
+    @Override
+    public void close() throws InterruptedException {
+        Threads.interrupt(thread);
+    }
+}
