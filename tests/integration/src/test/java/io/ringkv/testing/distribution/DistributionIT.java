@@ -90,6 +90,23 @@ final class DistributionIT {
 
         assertThat(finished.exitCode()).as(finished.err()).isZero();
         assertThat(finished.out()).startsWith("ringkv ");
+
+        // The lab looks for bin/cluster before it reads the cluster's directory.
+        Files.writeString(
+                directory.resolve("cluster.env"),
+                "BASE_PORT=7400\nSERVERS=3\nMANAGERS=3\nPER_JVM=1\nNETWORK=\nDISKS=no\nCLOCKS=no\nSYNCS=no\n");
+        Finished lab = run(
+                Map.of("RINGKV_HOME", ""),
+                home.resolve("bin/ringkv").toString(),
+                "lab",
+                "run",
+                "--cluster",
+                directory.toString(),
+                "--out",
+                directory + "/run",
+                "--nemesis",
+                "kill");
+        assertThat(lab.err()).contains("is running 0 servers");
     }
 
     @Test
