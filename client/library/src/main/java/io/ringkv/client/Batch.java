@@ -166,7 +166,7 @@ public final class Batch {
         }
 
         /**
-         * Builds a batch for {@link RingKvClient#transact(Batch)}, which may have 1000 operations.
+         * Builds a batch for {@link RingKvClient#transact(Batch)}, which may have 20 000 operations.
          *
          * @throws io.ringkv.common.error.RingKvException BATCH_EMPTY or TXN_TOO_LARGE
          */

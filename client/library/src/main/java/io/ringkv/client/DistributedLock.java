@@ -56,7 +56,7 @@ public final class DistributedLock implements AutoCloseable {
         if (ownsLease) {
             lease.stopRenewing();
         }
-        released.complete(true);
+        boolean isRepeated = !released.complete(true);
         // A guard costs the server a lookup of the lease, so it is used only if the key has changed since its creation.
         CompletableFuture<Void> deleted = Calls.done(client)
                 .thenCompose(open -> open.compareAndDelete(
@@ -64,8 +64,14 @@ public final class DistributedLock implements AutoCloseable {
                 .thenCompose(unchanged -> unchanged.applied()
                         ? CompletableFuture.<Void>completedFuture(null)
                         : guarded(transaction -> transaction.delete(token.lock())));
-        return deleted.handle((result, failure) -> failure == null || Calls.codeOf(failure) == ErrorCode.LOCK_LOST)
-                .thenCompose(isFree -> isFree && !ownsLease ? Calls.done(lease.isAlive()) : lease.revoke())
+        return deleted.handle((result, failure) ->
+                        isRepeated || failure == null || Calls.codeOf(failure) == ErrorCode.LOCK_LOST)
+                .thenCompose(isFree -> {
+                    if (!isFree) {
+                        lease.stopRenewing();
+                    }
+                    return ownsLease ? lease.revoke() : Calls.done(lease.isAlive());
+                })
                 .exceptionally(expiresAnyway -> true)
                 .thenCompose(wasAlive -> deleted.thenRun(() -> {
                     if (!wasAlive) {

@@ -153,7 +153,7 @@ final class LockAcquisition {
                     if (failure != null
                             && options.lease().isPresent()
                             && Calls.codeOf(failure).effect() != Effect.NOT_APPLIED) {
-                        var unused = own.revoke();
+                        own.stopRenewing();
                     }
                 });
     }

@@ -96,7 +96,7 @@ public final class Transaction {
     public CompletableFuture<Optional<Bytes>> get(Bytes key) {
         synchronized (this) {
             if (knows(key, true)) {
-                return Calls.done(current(key, writes.get(key)).map(KeyValue::value));
+                return Calls.done(current(key, writes.get(key), true).map(KeyValue::value));
             }
         }
         return getAll(List.of(key)).thenApply(values -> Optional.ofNullable(values.get(key)));
@@ -115,7 +115,7 @@ public final class Transaction {
                 .thenApply(fetched -> {
                     Map<Bytes, Bytes> values = new LinkedHashMap<>();
                     for (Bytes key : wanted) {
-                        current(key, own.get(key)).ifPresent(entry -> values.put(key, entry.value()));
+                        current(key, own.get(key), true).ifPresent(entry -> values.put(key, entry.value()));
                     }
                     return Collections.unmodifiableMap(values);
                 });
@@ -178,7 +178,7 @@ public final class Transaction {
         return (knows(key, withValue) ? Calls.done(true) : fetch(List.of(key), !withValue, Long.MAX_VALUE))
                 .thenApply(fetched -> {
                     synchronized (this) {
-                        return step.apply(current(key, writes.get(key)));
+                        return step.apply(current(key, writes.get(key), withValue));
                     }
                 });
     }
@@ -190,13 +190,17 @@ public final class Transaction {
         return (read != null && !(withValue && read.lacksValue)) || writes.containsKey(key);
     }
 
-    private Optional<KeyValue> current(Bytes key, @Nullable TxnWrite own) {
+    private Optional<KeyValue> current(Bytes key, @Nullable TxnWrite own, boolean withValue) {
         return own == null
                 ? entryOf(key)
                 : Optional.of(own.getItem())
                         .filter(BatchItem::hasPut)
                         .map(item -> new KeyValue(
-                                key, Bytes.wrap(item.getPut().getValue().toByteArray()), 0, 0, 0));
+                                key,
+                                withValue ? Bytes.wrap(item.getPut().getValue().toByteArray()) : Bytes.empty(),
+                                0,
+                                0,
+                                0));
     }
 
     /** Reads a key with its revisions as it is stored, without this transaction's own writes. */

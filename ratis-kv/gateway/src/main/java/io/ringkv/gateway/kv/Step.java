@@ -14,12 +14,17 @@ import java.util.function.Function;
  * @param action runs again after a conflict, so it may change nothing but the view
  */
 public record Step<T>(List<Bytes> keys, Reads reads, Function<TransactionView, CompletableFuture<T>> action) {
-    /** What is read of a key. Each includes those before it. */
+    /** What is read of a key.  */
     public enum Reads {
         NOTHING,
         METADATA,
         VALUE,
-        EXPIRY
+        EXPIRY,
+        EVERYTHING;
+
+        boolean includes(Reads part) {
+            return this == part || this == EVERYTHING || (part == METADATA && this != NOTHING);
+        }
     }
 
     /** @throws io.ringkv.common.error.RingKvException if a key is outside the limits */

@@ -29,6 +29,9 @@ public final class TransactionView {
     /** The most bytes of values that a transaction reads, and that it returns. */
     private static final int READ_BYTES_MAX = 8 << 20;
 
+    /** Steps run on the event loop, and each may copy a whole value. */
+    private static final long HANDLED_BYTES_MAX = 256 << 20;
+
     private static final KeyExpiry NEVER = new KeyExpiry(Optional.empty(), Optional.empty());
 
     private final Transaction transaction;
@@ -37,6 +40,7 @@ public final class TransactionView {
     private final Set<Bytes> readValues = new HashSet<>();
     private final Map<Bytes, Integer> writtenSizes = new HashMap<>();
     private long readBytes;
+    private long handledBytes;
     private long writtenBytes;
     private long returnedBytes;
 
@@ -83,7 +87,7 @@ public final class TransactionView {
     private static <T> Set<Bytes> keys(List<Step<T>> steps, Step.Reads atLeast) {
         Set<Bytes> keys = new LinkedHashSet<>();
         for (Step<T> step : steps) {
-            if (step.reads().compareTo(atLeast) >= 0) {
+            if (step.reads().includes(atLeast)) {
                 keys.addAll(step.keys());
             }
         }
@@ -122,7 +126,14 @@ public final class TransactionView {
 
     /** Returns a value that does not go into the reply. Needs VALUE. */
     public Optional<Bytes> peek(Bytes key) {
-        return now(transaction.get(key));
+        Optional<Bytes> value = now(transaction.get(key));
+        handledBytes += value.map(Bytes::size).orElse(0);
+        if (handledBytes > HANDLED_BYTES_MAX) {
+            throw new RingKvException(
+                    ErrorCode.TXN_TOO_LARGE,
+                    "The commands work on more than " + HANDLED_BYTES_MAX + " bytes of values together");
+        }
+        return value;
     }
 
     /** Reserves memory for so many more bytes of the reply. */

@@ -148,7 +148,7 @@ final class CommandSteps {
         }
         boolean isRename = command.name().equals("RENAME");
         boolean replaces = isRename || command.arguments().size() > 2;
-        return Step.on(List.of(source, target), Step.Reads.EXPIRY, view -> {
+        return Step.on(List.of(source, target), Step.Reads.EVERYTHING, view -> {
             Optional<Bytes> value = view.peek(source);
             if (value.isEmpty() && moves) {
                 throw new Command.Refusal("ERR no such key");

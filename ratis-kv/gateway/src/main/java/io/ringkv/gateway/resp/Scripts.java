@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,31 +53,28 @@ final class Scripts {
             throw new Command.Refusal(
                     "ERR Number of keys can't be " + (count < 0 ? "negative" : "greater than number of args"));
         }
-        Bytes source =
-                command.name().startsWith("EVALSHA") ? find(words.get(0)) : cache.get(remember(checked(words.get(0))));
-        if (source == null) {
-            throw new Command.Refusal("NOSCRIPT No matching script. Please use EVAL.");
-        }
+        String digest = command.name().startsWith("EVALSHA") ? words.get(0).toUtf8() : remember(checked(words.get(0)));
         int end = 2 + (int) count;
-        Script script = new Script(
-                source, words.subList(2, end), words.subList(end, words.size()), resp.value(Optional.empty()));
-        List<Bytes> keys = script.keys().stream()
+        List<Bytes> keys = words.subList(2, end).stream()
                 .filter(key -> !key.isEmpty())
                 .map(command::prefixed)
                 .toList();
-        return new Step<>(
-                keys,
-                Step.Reads.VALUE,
-                view -> sandbox.run(
-                                script,
-                                called -> CompletableFuture.completedFuture(called)
-                                        .thenComposeAsync(
-                                                each -> call(
-                                                        Command.of(each, command.prefix()),
-                                                        command.name().endsWith("_RO"),
-                                                        view),
-                                                loop))
-                        .whenCompleteAsync((reply, failure) -> view.reserve(failure == null ? reply.length : 0), loop));
+        Bytes known = find(Bytes.utf8(digest));
+        return new Step<>(keys, Step.Reads.VALUE, view -> {
+            // An earlier command of the transaction may have loaded it.
+            Bytes source = known != null ? known : find(words.get(0));
+            if (source == null) {
+                return CompletableFuture.completedFuture(Resp.error("NOSCRIPT No matching script. Please use EVAL."));
+            }
+            Script script = new Script(
+                    source, words.subList(2, end), words.subList(end, words.size()), resp.value(Optional.empty()));
+            Function<List<Bytes>, CompletableFuture<byte[]>> call = called ->
+                    call(Command.of(called, command.prefix()), command.name().endsWith("_RO"), view);
+            return sandbox.run(
+                            script,
+                            called -> CompletableFuture.completedFuture(called).thenComposeAsync(call, loop))
+                    .whenCompleteAsync((reply, failure) -> view.reserve(failure == null ? reply.length : 0), loop);
+        });
     }
 
     /** A mistake in the command is a reply, which the script may handle. Any other failure ends the transaction. */

@@ -93,7 +93,7 @@ final class Ttls {
         Set<String> conditions = conditionsOf(command);
         long millis = Math.max(-1, givenMillis(command));
         Expiry expiry = expiryOf(command);
-        return Step.on(key, conditions.isEmpty() ? Step.Reads.VALUE : Step.Reads.EXPIRY, view -> {
+        return Step.on(key, conditions.isEmpty() ? Step.Reads.VALUE : Step.Reads.EVERYTHING, view -> {
             long now = clock.millis();
             long oldEnd = endOf(view.expiry(key), now);
             long newEnd = millis + (command.name().endsWith("AT") ? 0 : now);
@@ -131,7 +131,7 @@ final class Ttls {
         if (count > 1 && !persists && !expires) {
             throw new Command.Refusal("ERR syntax error");
         }
-        return Step.on(key, persists ? Step.Reads.EXPIRY : Step.Reads.VALUE, view -> {
+        return Step.on(key, persists ? Step.Reads.EVERYTHING : Step.Reads.VALUE, view -> {
             Optional<Bytes> value = view.get(key);
             if (persists) {
                 persist(view, key);
@@ -169,7 +169,7 @@ final class Ttls {
 
     static Step<byte[]> persist(Command command) {
         Bytes key = command.expect(1, 1).key();
-        return Step.on(key, Step.Reads.EXPIRY, view -> Resp.integer(persist(view, key) ? 1 : 0));
+        return Step.on(key, Step.Reads.EVERYTHING, view -> Resp.integer(persist(view, key) ? 1 : 0));
     }
 
     private static boolean persist(TransactionView view, Bytes key) {

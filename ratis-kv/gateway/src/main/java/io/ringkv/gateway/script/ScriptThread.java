@@ -130,7 +130,10 @@ public final class ScriptThread extends ForkJoinWorkerThread {
     private @Nullable RingKvException exceededLimit(long moreBytes) {
         long total = charge(THREADS.getCurrentThreadAllocatedBytes() - allocatedBefore + moreBytes);
         if (total > sandbox.memoryBytes && chargedBytes > sandbox.memoryBytes / ScriptSandbox.THREADS_MAX) {
-            return exceeded("the " + sandbox.memoryBytes + " bytes of memory that the running scripts may allocate");
+            String limit = "the " + sandbox.memoryBytes + " bytes of memory that the running scripts may allocate";
+            return chargedBytes > sandbox.memoryBytes / 2
+                    ? exceeded(limit)
+                    : new RingKvException(ErrorCode.OVERLOADED, "Other scripts use " + limit);
         } else if (THREADS.getCurrentThreadCpuTime() > cpuDeadlineNanos) {
             return exceeded(CPU_SECONDS_MAX + " s of CPU time");
         }

@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -113,19 +114,19 @@ public final class ShardUpkeep implements AutoCloseable {
         this.locks = locks;
         this.policies = new RecentPolicies(policies);
         Threads.repeat(thread, this::tick, TICK_MILLIS);
-        Threads.repeat(
-                thread,
-                () -> leaderships.values().forEach(leadership -> run(leadership, List.of(leadership.expireDue))),
-                EXPIRY_MILLIS);
+        Threads.repeat(thread, () -> leaderships().forEach(each -> run(each, List.of(each.expireDue))), EXPIRY_MILLIS);
     }
 
     private void tick() {
         policies.refresh();
+        leaderships().forEach(each -> run(each, each.tasks));
+    }
+
+    private Stream<Leadership> leaderships() {
         leaderships.values().removeIf(Leadership::hasEnded);
-        host.replicas().stream()
+        return host.replicas().stream()
                 .filter(ShardReplica::serving)
-                .map(replica -> leaderships.computeIfAbsent(replica, Leadership::new))
-                .forEach(leadership -> run(leadership, leadership.tasks));
+                .map(replica -> leaderships.computeIfAbsent(replica, Leadership::new));
     }
 
     private void run(Leadership leadership, List<Task> due) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.BlockingRingKvClient;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import io.ringkv.testing.cluster.LongTimeouts;
@@ -63,7 +64,7 @@ final class CoordinationCommandsIT {
 
     @Test
     void txnTakesMoreOperationsThanABatchAndDelRemovesThemByPrefix() {
-        run(9, puts(1001));
+        run(9, puts(Limits.MAX_TXN_OPERATIONS + 1));
         run(0, puts(200));
         run(0, "put", "many0", "stays");
 
@@ -216,7 +217,7 @@ final class CoordinationCommandsIT {
         run(0, "put", "e/plain", "v");
         assertThat(run(0, "ttl", "e/plain").out()).isEqualTo("none\n");
         run(3, "ttl", "e/missing");
-        run(2, "put", "e/plain", "v", "--ttl=1ms");
+        run(2, "put", "e/plain", "v", "--ttl=1us");
         String lease = run(0, "lease", "grant", "1h").firstLine();
         run(0, "cas", "e/leased", "v", "--if-absent", "--lease", lease);
         assertThat(run(0, "ttl", "e/leased", "-o", "jsonl").out()).contains("\"lease\":\"" + lease);

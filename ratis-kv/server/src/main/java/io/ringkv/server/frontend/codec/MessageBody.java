@@ -11,6 +11,7 @@ import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.ring.Token;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.AwaitLockOp;
@@ -135,6 +136,9 @@ public record MessageBody(
 
     /** Whether a write has an expiry that servers of feature level 2 do not know. */
     public boolean needsDeadlines() {
+        if (message instanceof LoadOp load) {
+            return load.getEntriesList().stream().anyMatch(entry -> ExpiryTime.isWallClock(entry.getExpiresAt()));
+        }
         return writes().stream()
                 .anyMatch(write -> write.hasDeadlineMillis()
                         || (write.hasTtlMillis()

@@ -49,6 +49,8 @@ import org.jspecify.annotations.Nullable;
  * that presents it elsewhere sees no older state there; the revision from before could have let it go back in time.
  */
 final class StoreRead {
+    private static final long OVERDUE_MILLIS = 1_000;
+
     private static final int ATTEMPTS = 3;
 
     private StoreRead() {}
@@ -197,7 +199,7 @@ final class StoreRead {
         if (stored == null) {
             return null;
         }
-        return type == OperationType.OPERATION_TYPE_GET ? get(read, stored.get(0)) : multiGet(body, stored);
+        return type == OperationType.OPERATION_TYPE_GET ? get(read, stored.get(0)) : multiGet(read, stored);
     }
 
     private static Found read(ReadRequest read, ShardReader reader) {
@@ -205,13 +207,29 @@ final class StoreRead {
         OperationBody body = read.body();
         return switch (type) {
             case OPERATION_TYPE_GET -> get(read, reader.get(body.key(0)));
-            case OPERATION_TYPE_MULTI_GET -> multiGet(body, reader.multiGet(body.keys(), Limits.MAX_PAGE_BYTES));
+            case OPERATION_TYPE_MULTI_GET -> multiGet(read, reader.multiGet(body.keys(), Limits.MAX_PAGE_BYTES));
             case OPERATION_TYPE_SCAN -> scan(body.scan(), reader);
             default -> throw new IllegalArgumentException("operation type: " + type + " (expected: a read)");
         };
     }
 
+    /** After downtime, the leader has yet to delete such a key. The client tries again until it has. */
+    private static boolean isLongOverdue(ReadRequest read, @Nullable StoredRecord stored) {
+        return stored != null
+                && ExpiryTime.isWallClock(stored.expiresAt())
+                && read.replica().serving()
+                && read.replica().wallTimeMillis() - ExpiryTime.epochMillis(stored.expiresAt()) > OVERDUE_MILLIS;
+    }
+
+    private static Found expiring() {
+        return revision ->
+                EncodedReply.of(Refusal.of(ErrorCode.LEADER_NOT_READY, "The leader is still deleting expired keys"));
+    }
+
     private static Found get(ReadRequest read, @Nullable StoredRecord stored) {
+        if (isLongOverdue(read, stored)) {
+            return expiring();
+        }
         return stored == null
                 ? EncodedReply::absent
                 : revision -> EncodedReply.found(
@@ -227,13 +245,17 @@ final class StoreRead {
                                                 read.replica().wallTimeMillis()));
     }
 
-    private static Found multiGet(OperationBody body, @Nullable List<@Nullable StoredRecord> stored) {
+    private static Found multiGet(ReadRequest read, @Nullable List<@Nullable StoredRecord> stored) {
+        OperationBody body = read.body();
         if (stored == null) {
             Refusal tooLarge = Refusal.of(
                     ErrorCode.FRAME_TOO_LARGE,
                     "The records of the " + body.keyCount() + " keys take more than " + Limits.MAX_PAGE_BYTES
                             + " bytes, the limit of one reply; ask for fewer keys");
             return revision -> EncodedReply.of(tooLarge);
+        }
+        if (stored.stream().anyMatch(record -> isLongOverdue(read, record))) {
+            return expiring();
         }
         List<StoredRecord> present = new ArrayList<>(stored.size());
         for (StoredRecord each : stored) {

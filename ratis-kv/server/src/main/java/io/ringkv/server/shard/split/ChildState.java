@@ -92,6 +92,7 @@ public record ChildState(ShardMeta parent, ControlRecord.Split split, int incarn
         }
         return ControlRecord.newBuilder()
                 .setHistorySettings(inherited.getHistorySettings())
+                .setWallClockTtls(inherited.getWallClockTtls())
                 .setLeaseFloor(revision())
                 .build();
     }
