@@ -120,7 +120,10 @@ refuse_contradiction() { # flag, wanted, existing
     || fail "$1 $2 contradicts the existing cluster in $dir, which has ${3:-the default} (use another --dir and --base-port, or destroy it first)" 2
 }
 
-server_port() { echo $((s_base_port + 10 * ($1 - 1))); }
+# Nodes with addresses of their own all use the same ports, as they would on separate hosts.
+server_port() {
+  if [ "$s_nodes" = yes ] && [ -n "$s_network" ]; then echo "$s_base_port"; else echo $((s_base_port + 10 * ($1 - 1))); fi
+}
 manager_port() { echo $((s_base_port + 1000 + 10 * ($1 - 1))); }
 
 port_of() { # id of a member

@@ -66,7 +66,7 @@ command_line_of() { # process
         --base-port "$(port_of "${members%%,*}")")
       ;;
   esac
-  [ -z "$s_network" ] || arguments+=(-D "listen-host=$(host_of "$id")")
+  [ -z "$s_network" ] || [ "$s_nodes" = yes ] || arguments+=(-D "listen-host=$(host_of "$id")")
   add_tls_settings
   [ "$s_disks" != yes ] || arguments+=(-D "boot-id-file=$dir/$id/boot-id")
   # A server beside others that have zones must not be the only one without.

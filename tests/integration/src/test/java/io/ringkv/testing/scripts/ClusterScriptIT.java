@@ -26,7 +26,7 @@ final class ClusterScriptIT {
     private static final String LAUNCHER = """
         case "$1 ${3:-}" in
           'server s21') echo 'SERVER_REMOVED: it was removed' >&2; exit 79 ;;
-          server* | manager*) exec sleep 60 ;;
+          server* | node* | manager*) exec sleep 60 ;;
           wait*) case "$*" in *:7600*) exec sleep 60 ;; esac ;;
         esac
         """;
@@ -134,6 +134,39 @@ final class ClusterScriptIT {
         Finished up = machine.run("cluster", "up");
         assertThat(up.exitCode()).as(up.err()).isZero();
         assertThat(up.err()).contains("s21 was removed from the cluster: not started");
+    }
+
+    @Test
+    void upSucceedsAlthoughAServerLearnsOnlyNowThatItWasRemoved() throws Exception {
+        machine.script("ringkv", """
+        case "$1 ${3:-}" in
+          'server s2') echo 'SERVER_REMOVED: it was removed' >&2; exit 79 ;;
+          server* | manager*) exec sleep 60 ;;
+          status*) until grep -qs SERVER_REMOVED .ringkv/7400/s2/log; do sleep 0.1; done; sleep 1 ;;
+        esac
+        """);
+
+        Finished up = machine.run("cluster", "up", "--servers", "2", "--managers", "1");
+
+        assertThat(up.exitCode()).as(up.err()).isZero();
+        assertThat(up.err()).contains("s2 was removed from the cluster", "Cluster is ready");
+    }
+
+    @Test
+    void nodesGetTheSamePeersAndNoBootstrapAndLaterOnesJoin() throws Exception {
+        String peers = "127.0.0.1:7400,127.0.0.1:7410,127.0.0.1:7420";
+
+        assertThat(machine.run("cluster", "up", "--nodes", "3", "--shards", "4").out())
+                .isEqualTo(peers + "\n");
+        assertThat(calls("node"))
+                .hasSize(3)
+                .allMatch(call -> call.contains("--peers " + peers + " --initial-shards 4"));
+        assertThat(calls("cluster bootstrap")).isEmpty();
+
+        assertThat(machine.run("cluster", "start", "n4").exitCode()).isZero();
+        assertThat(calls("node --label n4")).singleElement().asString().contains("--join " + peers);
+        assertThat(machine.run("cluster", "kill", "s1").err()).contains("expected n1, n2");
+        assertThat(machine.run("cluster", "down").exitCode()).isZero();
     }
 
     @Test

@@ -58,9 +58,10 @@ final class ClusterDirectory {
     /** Addresses of its first servers and of all managers. */
     String endpoints() {
         int base = number("BASE_PORT");
+        int step = hasNodes() && capabilities().contains(Capability.NETWORKS) ? 0 : 10;
         List<String> addresses = new ArrayList<>();
         for (int k = 0; k < Math.min(MOST_SERVERS, number("SERVERS")); k++) {
-            addresses.add(host(1 + k) + ":" + (base + 10 * k));
+            addresses.add(host(1 + k) + ":" + (base + step * k));
         }
         for (int k = 0; k < number("MANAGERS"); k++) {
             addresses.add(host(121 + k) + ":" + (base + 1000 + 10 * k));
@@ -105,10 +106,10 @@ final class ClusterDirectory {
                     "Faults need a cluster with one process per server. Create it with " + Scripts.CLUSTER
                             + " up --per-jvm 1");
         }
-        boolean hasNodes = "yes".equals(settings.get("NODES"));
-        String prefix = hasNodes ? "n" : "s";
+
+        String prefix = hasNodes() ? "n" : "s";
         List<String> servers = running(prefix);
-        List<String> managers = hasNodes ? servers : running("m");
+        List<String> managers = hasNodes() ? servers : running("m");
         if (servers.isEmpty() || managers.isEmpty()) {
             throw new RingKvException(
                     ErrorCode.UNAVAILABLE,
@@ -117,6 +118,10 @@ final class ClusterDirectory {
         }
         int last = numbers(prefix).stream().mapToInt(Integer::intValue).max().orElse(0);
         return new MemberIds(servers, managers, Math.max(last, number("SERVERS")) + 1);
+    }
+
+    private boolean hasNodes() {
+        return "yes".equals(settings.get("NODES"));
     }
 
     private List<String> running(String prefix) {
