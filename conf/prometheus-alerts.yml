@@ -10,6 +10,15 @@ groups:
           summary: "Prometheus cannot scrape {{ $labels.instance }}."
           description: "Run `ringkv status`, and start the process if it has stopped."
 
+      - alert: RingKvClusterDown
+        # Service discovery drops the targets of deleted pods, so their series may end instead of falling to 0.
+        expr: count by (job) (last_over_time(up{job=~"ringkv.*"}[1d])) unless on (job) up == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No process of {{ $labels.job }} answers."
+          description: "Start the processes, or check the network between them and Prometheus."
+
       - alert: RingKvNoManagerLeader
         expr: count by (job) (ringkv_build_info) unless on (job) ringkv_manager_is_leader == 1
         for: 1m

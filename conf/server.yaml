@@ -436,10 +436,26 @@
 # Environment: RINGKV_TLS_KEY_FILE
 #tls.key-file: ""
 
-# PEM file with the CAs that sign the certificates of members and clients.
+# PEM file with the CAs that sign the certificates of clients and, without tls.member-ca-file, of
+# members.
 # Value: text
 # Environment: RINGKV_TLS_CA_FILE
 #tls.ca-file: ""
+
+# PEM file with the only CAs that may sign the certificates of members. The default is tls.ca-file.
+# Value: text
+# Environment: RINGKV_TLS_MEMBER_CA_FILE
+#tls.member-ca-file: ""
+
+# PEM file with the certificate that clients see instead of tls.cert-file. It needs only serverAuth.
+# Value: text
+# Environment: RINGKV_TLS_PUBLIC_CERT_FILE
+#tls.public-cert-file: ""
+
+# PEM file with the private key of tls.public-cert-file.
+# Value: text
+# Environment: RINGKV_TLS_PUBLIC_KEY_FILE
+#tls.public-key-file: ""
 
 # With require, all connections use TLS. With prefer, the ports also accept plaintext. With allow,
 # the process also connects in plaintext. A running cluster moves to TLS through allow, prefer and
@@ -449,7 +465,8 @@
 #tls.mode: auto
 
 # Common names (CN) of the certificates of servers and managers, such as kv1.example.com or
-# *.kv.example.com. Whoever has a server certificate with such a name has full access.
+# *.kv.example.com. Whoever has a server certificate with such a name has full access. A certificate
+# without a common name is matched by its subject alternative names.
 # Value: a comma-separated list of: text
 # Environment: RINGKV_TLS_MEMBER_NAMES
 #tls.member-names: ringkv-member

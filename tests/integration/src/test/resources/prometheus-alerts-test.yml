@@ -67,6 +67,7 @@ tests:
         eval_time: 1h
         exp_samples:
           - {labels: '{job="ringkv-faulty", alertname="RingKvProcessDown"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvClusterDown"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvNoManagerLeader"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvServerUnresponsive"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvShardWithoutLeader"}', value: 1}

@@ -1,5 +1,6 @@
 package io.ringkv.auth;
 
+import io.ringkv.process.rpc.BoundedRequests;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
@@ -208,7 +209,7 @@ public final class AccessControl implements SignIn, AutoCloseable {
     public ServerServiceDefinition[] guard(ServerServiceDefinition... services) {
         CallGuard guard = new CallGuard(this);
         return Stream.of(services)
-                .map(service -> ServerInterceptors.intercept(service, guard))
+                .map(service -> BoundedRequests.wrap(ServerInterceptors.intercept(service, guard), CallGuard::boundsOf))
                 .toArray(ServerServiceDefinition[]::new);
     }
 

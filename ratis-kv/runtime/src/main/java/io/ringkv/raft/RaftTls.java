@@ -1,5 +1,6 @@
 package io.ringkv.raft;
 
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import io.ringkv.rpc.tls.TlsMaterial;
 import java.util.List;
 import java.util.Objects;
@@ -52,7 +53,7 @@ public final class RaftTls {
 
         private static SslContext build(SslContextBuilder builder, TlsMaterial members) {
             try {
-                return GrpcSslContexts.configure(builder)
+                return (members.needsJdk() ? GrpcSslContexts.configure(builder, SslProvider.JDK) : GrpcSslContexts.configure(builder))
                         .protocols(TlsMaterial.PROTOCOLS)
                         .ciphers(TlsMaterial.CIPHERS)
                         .trustManager(members.trust())

@@ -1,5 +1,6 @@
 package io.ringkv.rpc.tls;
 
+import java.security.interfaces.EdECPublicKey;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.Principal;
@@ -29,18 +30,20 @@ public final class OwnCertificate extends X509ExtendedKeyManager {
     }
 
     /** Checks that the chain is valid now and that the key belongs to its first certificate. */
-    static OwnCertificate of(Path path, PemFile certificates, PemFile key) {
+    public static OwnCertificate of(Path path, PemFile certificates, PemFile key) {
         List<X509Certificate> chain = certificates.certificates();
         chain.forEach(certificate -> checkDates(path, certificate));
         PublicKey owner = chain.get(0).getPublicKey();
-        // BoringSSL does not accept handshakes that are signed with other keys.
+        // BoringSSL accepts only RSA and these curves. A peer avoids it if it trusts an Ed25519 CA; see TlsMaterial.
+boolean isEd25519 = isEd25519(owner) && chain.stream().allMatch(each -> each.getSigAlgName().equals("Ed25519"));
         if (!(owner instanceof ECPublicKey ec
                 ? Set.of(256, 384).contains(ec.getParams().getOrder().bitLength())
-                : owner.getAlgorithm().equals("RSA"))) {
+                : owner.getAlgorithm().equals("RSA") || isEd25519)) {
             throw PemFile.invalid(
                     path,
                     "has a certificate for an unsupported kind of " + owner.getAlgorithm() + " key",
-                    "Use an RSA key, or an EC key on the curve P-256 or P-384");
+                    "Use an RSA key, an EC key on the curve P-256 or P-384, or an Ed25519 key whose CAs all have"
++ " Ed25519 keys");
         }
         return new OwnCertificate(
                 chain,
@@ -51,7 +54,9 @@ public final class OwnCertificate extends X509ExtendedKeyManager {
                                 "Use the matching key, and put the certificate before those of intermediate CAs")));
     }
 
-    /** Throws {@code TLS_FILE_INVALID} for a certificate that is not valid now. */
+    static boolean isEd25519(PublicKey key) { return key instanceof EdECPublicKey edwards && edwards.getParams().getName().equals("Ed25519"); }
+
+/** Throws {@code TLS_FILE_INVALID} for a certificate that is not valid now. */
     public static void checkDates(Path path, X509Certificate certificate) {
         try {
             certificate.checkValidity();

@@ -101,7 +101,7 @@ public final class PemFile {
         return List.copyOf(found);
     }
 
-    /** The private key, as PKCS#8, PKCS#1 or SEC1; empty if it does not belong to this RSA or EC public key. */
+    /** The private key, as PKCS#8, PKCS#1 or SEC1; empty if it does not belong to this public key. */
     public Optional<PrivateKey> privateKeyOf(PublicKey owner) {
         Block block = blocks().stream()
                 .filter(each -> each.type.endsWith("PRIVATE KEY"))
@@ -130,9 +130,9 @@ public final class PemFile {
         }
     }
 
-    /** The name of a signature algorithm for an RSA or EC key. */
+    /** The name of a signature algorithm for an RSA, EC or Ed25519 key. */
     public static String signatureAlgorithm(PrivateKey key) {
-        return key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : "SHA256withRSA";
+        return switch (key.getAlgorithm()) { case "EC" -> "SHA256withECDSA"; case "EdDSA", "Ed25519" -> "Ed25519"; default -> "SHA256withRSA"; };
     }
 
     private static boolean isPair(PrivateKey key, PublicKey owner) throws GeneralSecurityException {

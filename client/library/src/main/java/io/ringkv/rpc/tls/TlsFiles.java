@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The last valid content of a CA file, a certificate and its key. The three are accepted or rejected together, so they
+ * The last valid content of CA files, certificates and their keys. They are accepted or rejected together, so they
  * may be replaced one after the other. Thread-safe.
  *
  * @param <T> what is made of the content
@@ -20,7 +20,7 @@ public final class TlsFiles<T> {
     private static final Logger LOG = LoggerFactory.getLogger(TlsFiles.class);
 
     private final List<Path> paths;
-    private final Function<TlsMaterial, T> prepare;
+    private final Function<Function<Path, PemFile>, T> prepare;
     private List<PemFile> loaded;
     private volatile T current;
     private volatile String problem = "";
@@ -33,28 +33,30 @@ public final class TlsFiles<T> {
      * @throws RingKvException {@code TLS_FILE_INVALID}
      */
     public TlsFiles(Path ca, @Nullable Path certificate, @Nullable Path key, Function<TlsMaterial, T> prepare) {
-        this.paths = Stream.of(ca, certificate, key).filter(Objects::nonNull).toList();
+        this(Stream.of(ca, certificate, key).filter(Objects::nonNull).toList(), files -> prepare.apply(new TlsMaterial(
+certificate == null || key == null ? null : OwnCertificate.of(certificate, files.apply(certificate), files.apply(key)), TlsMaterial.trusting(files.apply(ca).certificates()))));
+}
+
+/** Reads any set of files. {@code prepare} looks up their content by path. */
+public TlsFiles(List<Path> paths, Function<Function<Path, PemFile>, T> prepare) {
+this.paths = paths.stream().distinct().toList();
         this.prepare = prepare;
-        this.loaded = read(paths);
-        this.current = prepare.apply(parse(paths, loaded));
+        this.loaded = read(this.paths);
+        this.current = parse(loaded);
     }
 
     private static List<PemFile> read(List<Path> paths) {
         return paths.stream().map(PemFile::read).toList();
     }
 
-    private static TlsMaterial parse(List<Path> paths, List<PemFile> files) {
-        return new TlsMaterial(
-                files.size() == 1 ? null : OwnCertificate.of(paths.get(1), files.get(1), files.get(2)),
-                TlsMaterial.trusting(files.get(0).certificates()));
-    }
+    private T parse(List<PemFile> files) { return prepare.apply(path -> files.get(paths.indexOf(path))); }
 
     /** Reads the files again, and uses them if they have changed and are valid. */
     public synchronized void reload() {
         try {
             List<PemFile> files = read(paths);
             if (!files.equals(loaded)) {
-                current = prepare.apply(parse(paths, files));
+                current = parse(files);
                 loaded = files;
                 LOG.info("event=tls-reloaded files={}", paths);
             }

@@ -39,6 +39,7 @@ public final class HttpProtocol implements Protocol {
 
     private static final int HEADER_BYTES_MAX = 16 << 10;
     private static final int IDLE_SECONDS = 60;
+private static final Pattern PROBE = Pattern.compile("/(livez|readyz)(\\?.*)?");
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final Pattern AUTHORITY = Pattern.compile("(?i)^https?://[^/?]*");
 
@@ -58,6 +59,8 @@ public final class HttpProtocol implements Protocol {
     private boolean isChunked;
     private boolean hasLastResponse;
     private boolean closed;
+/** Set if the connection is beyond the limit of its port. */
+private @Nullable RingKvException portFull;
 
     /** Starts a connection. */
     public HttpProtocol(Routes routes, OriginCheck origins, Login login) {
@@ -70,6 +73,8 @@ public final class HttpProtocol implements Protocol {
     public void open(Channel channel) {
         login.attach(channel);
     }
+
+@Override public boolean restrictToProbe(RingKvException refusal) { portFull = refusal; return true; }
 
     @Override
     public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
@@ -119,7 +124,8 @@ public final class HttpProtocol implements Protocol {
             throw unreadable(part.decoderResult().cause());
         }
         if (part instanceof HttpRequest request) {
-            head = request;
+            if (portFull != null && !PROBE.matcher(request.uri()).matches()) { throw portFull; }
+head = request;
             checkBody(HttpUtil.getContentLength(request, 0L));
             String coding = String.join(",", request.headers().getAll("Transfer-Encoding"));
             if (!coding.isEmpty() && !coding.equalsIgnoreCase("chunked")) {
@@ -222,7 +228,7 @@ public final class HttpProtocol implements Protocol {
                     content,
                     memory,
                     login);
-            hasLastResponse = !HttpUtil.isKeepAlive(request);
+            hasLastResponse = portFull != null || !HttpUtil.isKeepAlive(request);
             String connection =
                     hasLastResponse ? "close" : request.protocolVersion().isKeepAliveDefault() ? "" : "keep-alive";
             return CompletableFuture.completedFuture(parsed)

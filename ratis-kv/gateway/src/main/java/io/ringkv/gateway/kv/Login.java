@@ -1,5 +1,7 @@
 package io.ringkv.gateway.kv;
 
+import io.ringkv.auth.rules.UserShare;
+import io.ringkv.gateway.net.PortConnections;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.ringkv.auth.Caller;
@@ -70,7 +72,11 @@ public final class Login {
 
     /** A client for one operation of the present caller. */
     public RingKvClient client() {
-        return clients.apply(caller());
+        RingKvClient client = clients.apply(caller());
+countConnection(caller().rights(null));
+return client; }
+
+private void countConnection(Rights rights) { if (UserShare.appliesTo(rights)) { PortConnections.assign(channel(), caller().tag()); }
     }
 
     /**
@@ -80,7 +86,9 @@ public final class Login {
      * @throws RingKvException unless the caller is signed in or authentication is disabled
      */
     public Rights require(String action) {
-        return caller().require(Requirement.USER, action);
+        Rights rights = caller().require(Requirement.USER, action);
+countConnection(rights);
+return rights;
     }
 
     /**
@@ -113,6 +121,7 @@ public final class Login {
                 .thenAccept(found -> {
                     caller = found;
                     authorization = header;
+countConnection(found.rights(null));
                 });
     }
 

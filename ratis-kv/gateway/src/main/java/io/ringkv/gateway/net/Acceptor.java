@@ -34,11 +34,13 @@ public final class Acceptor implements AutoCloseable {
 
     private static final Semaphore PERMITS = new Semaphore(PROCESS_CONNECTIONS);
 
-    /** One busy port leaves room for the health checks on another. */
+    /** The other protocols must not use up the connections of the port that answers health probes. */
+private static final Semaphore HTTP_PERMITS = new Semaphore(PROCESS_CONNECTIONS);
+
     private static final int PORT_CONNECTIONS = Math.min(4_096, PROCESS_CONNECTIONS / 2);
 
-    /** So many further connections are told why they are refused; the rest is only closed. */
-    private static final int REFUSED_CONNECTIONS = 8;
+    /** So many further connections may send a probe or learn why they are refused. A new one displaces the oldest. */
+private static final int EXCESS_CONNECTIONS = Math.min(64, PORT_CONNECTIONS / 4);
 
     private static final int READ_BYTES_MAX = 32 << 10;
     private static final long DRAIN_MILLIS = 1_000;
@@ -73,10 +75,10 @@ public final class Acceptor implements AutoCloseable {
      * @throws RingKvException PORT_IN_USE
      */
     public Channel listen(String name, InetSocketAddress address, Supplier<Protocol> protocols) {
-        AtomicInteger open = new AtomicInteger();
+        PortConnections open = new PortConnections(PORT_CONNECTIONS, EXCESS_CONNECTIONS);
         ChannelFuture bound = new ServerBootstrap()
                 .group(listening.group(), serving.group())
-                .channelFactory(() -> new LimitedServerChannel(PORT_CONNECTIONS + REFUSED_CONNECTIONS, PERMITS))
+                .channelFactory(() -> new LimitedServerChannel(PORT_CONNECTIONS + 2 * EXCESS_CONNECTIONS, name.equals("http") ? HTTP_PERMITS : PERMITS))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -101,22 +103,16 @@ public final class Acceptor implements AutoCloseable {
     }
 
     /** Every connection of every port is set up here. */
-    private void accept(Channel channel, Protocol protocol, AtomicInteger open) {
+    private void accept(Channel channel, Protocol protocol, PortConnections open) {
         GatewayConnection connection = new GatewayConnection(channel, protocol, memory, depth);
         channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(512, 2_048, READ_BYTES_MAX));
         channel.pipeline().addLast(connection);
         connections.add(connection);
-        var unused = channel.closeFuture().addListener(closed -> {
-            connections.remove(connection);
-            open.decrementAndGet();
-        });
-        boolean isTooMany = open.incrementAndGet() > PORT_CONNECTIONS;
-        tls.secure(channel, isTooMany, connection::refuse);
-        if (isTooMany) {
-            connection.refuse(new RingKvException(
-                    ErrorCode.TOO_MANY_CONNECTIONS,
-                    "The port has reached its limit of " + PORT_CONNECTIONS + " connections"));
-        }
+        var unused = channel.closeFuture().addListener(closed -> connections.remove(connection));
+RingKvException full = open.add(channel);
+boolean isRefused = full != null && !protocol.restrictToProbe(full);
+tls.secure(channel, isRefused, connection::refuse);
+if (full != null && isRefused) { connection.refuse(full); }
     }
 
     /** Closes the ports, and waits up to 1 s for the replies to the requests that were read. */

@@ -57,7 +57,10 @@ public final class Listener implements AutoCloseable {
     /** The listener rejects keep-alive pings at shorter intervals. */
     private static final long KEEP_ALIVE_PERMITTED_MILLIS = 1_000;
 
-    private final Registry registry = new Registry();
+    /** For the methods to which access control has not given lower bounds. */
+private static final MessageBounds BOUNDS = MessageBounds.ofHeap(Runtime.getRuntime().maxMemory());
+
+private final Registry registry = new Registry();
     private final ArrivalLimit arrivals;
     private final Server server;
 
@@ -134,7 +137,7 @@ public final class Listener implements AutoCloseable {
      * streams, which enforce their own timeouts.
      */
     public void serve(ServerServiceDefinition... services) {
-        registry.serve(Stream.of(services).map(this::limited).toList());
+        registry.serve(Stream.of(services).map(service -> BoundedRequests.wrap(service, method -> BOUNDS)).map(this::limited).toList());
     }
 
     private ServerServiceDefinition limited(ServerServiceDefinition service) {

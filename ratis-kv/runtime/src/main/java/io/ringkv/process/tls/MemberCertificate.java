@@ -1,5 +1,6 @@
 package io.ringkv.process.tls;
 
+import java.nio.file.Path;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.tls.OwnCertificate;
 import io.ringkv.rpc.tls.PemFile;
@@ -32,34 +33,29 @@ final class MemberCertificate {
         try {
             material.trust().checkServerTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
             material.trust().checkClientTrusted(chain.toArray(X509Certificate[]::new), "UNKNOWN");
-            if (host != null && !CertificateNames.covers(own, host)) {
-                throw PemFile.invalid(
-                        config.certificateFile(),
-                        "has a certificate whose subject alternative names lack " + host
-                                + ", the host to which clients connect",
-                        "Issue a certificate for that host, or set advertise-host to one of its names");
-            }
+            checkHost(config.certificateFile(), own, config.hasPublicCertificate() ? null : host);
         } catch (CertificateException e) {
             throw PemFile.invalid(
                     config.certificateFile(),
-                    "has a certificate that cannot be verified with the CAs in " + config.caFile() + ": "
+                    "has a certificate that cannot be verified with the CAs in " + config.memberCaFile() + ": "
                             + e.getMessage(),
                     "A member's certificate must allow both serverAuth and clientAuth, and be followed by those of"
-                            + " intermediate CAs");
+                            + " intermediate CAs. One for clients alone belongs in tls.public-cert-file");
         }
         if (!CertificateNames.isMember(own, config.memberNames())) {
             throw PemFile.invalid(
                     config.certificateFile(),
                     "has a certificate for " + own.getSubjectX500Principal() + ", but tls.member-names is "
                             + config.memberNames(),
-                    "Set tls.member-names to the common names (CN) of all servers' and managers' certificates");
+                    "Set tls.member-names to the common names (CN) of all servers' and managers' certificates,"
++ " or to the alternative names of those that have none");
         }
         Stream.of(material.trust().getAcceptedIssuers())
                 .filter(authority -> chain.stream().anyMatch(each -> isSignedBy(each, authority)))
                 .max(Comparator.comparing(MemberCertificate::expiry))
                 .ifPresent(authority -> {
                     // The JDK trusts an expired CA, but other clients do not.
-                    OwnCertificate.checkDates(config.caFile(), authority);
+                    OwnCertificate.checkDates(config.memberCaFile(), authority);
                     chain.add(authority);
                 });
         return chain.stream()
@@ -68,7 +64,22 @@ final class MemberCertificate {
                 .orElseThrow();
     }
 
-    private static Instant expiry(X509Certificate certificate) {
+    /** Checks the certificate that clients see, whose CA this process need not know, and returns when it expires. */
+static Instant checkPublic(OwnCertificate shown, Path file, @Nullable String host) {
+X509Certificate own = shown.chain().get(0);
+try {
+if (!CertificateNames.allowsServer(own)) { throw PemFile.invalid(file, "has a certificate that a server may not use", "Issue one that allows serverAuth and digitalSignature"); }
+checkHost(file, own, host);
+} catch (CertificateException e) { throw TlsMaterial.unusable(e); }
+return shown.chain().stream().map(MemberCertificate::expiry).min(Comparator.naturalOrder()).orElseThrow();
+}
+
+private static void checkHost(Path file, X509Certificate own, @Nullable String host) throws CertificateException {
+if (host != null && !CertificateNames.covers(own, host)) {
+throw PemFile.invalid(file, "has a certificate whose subject alternative names lack " + host + ", the host to which clients connect", "Issue a certificate for that host, or set advertise-host to one of its names");
+}}
+
+private static Instant expiry(X509Certificate certificate) {
         return certificate.getNotAfter().toInstant();
     }
 

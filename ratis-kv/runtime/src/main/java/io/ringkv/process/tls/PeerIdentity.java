@@ -8,12 +8,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * What the TLS handshake has proved about the other end of an accepted connection.
  *
- * <p>A certificate is a member's if a trusted CA has signed it and its common name is one of {@code tls.member-names}.
- * Neither the issuer nor the key usage decides, because a company's CA gives the same ones to clients.
+ * <p>A certificate is a member's if a CA for members has signed it and its name is one of {@code tls.member-names}.
  *
  * @param encrypted whether the connection uses TLS
  * @param member whether the peer is a server or manager of this cluster
- * @param commonName of the peer's verified certificate; null without a certificate, or unless it has exactly one
+ * @param commonName of the peer's verified certificate, or else its alternative name; null unless it has exactly one
  */
 public record PeerIdentity(
         boolean encrypted, boolean member, @Nullable String commonName) {

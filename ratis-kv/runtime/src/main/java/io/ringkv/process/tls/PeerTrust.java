@@ -37,7 +37,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
             }
             if (memberNames != null && !CertificateNames.isMember(chain[0], memberNames)) {
                 throw new CertificateException(
-                        "it is not a server certificate with a common name in tls.member-names " + memberNames);
+                        "it is not a server certificate with a name in tls.member-names " + memberNames);
             }
         } catch (CertificateException e) {
             onRefusal.accept(chain[0], e);

@@ -1,5 +1,15 @@
 package io.ringkv.process.tls;
 
+import java.nio.file.Path;
+import java.util.List;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import javax.net.ssl.X509ExtendedTrustManager;
+import io.netty.handler.ssl.OpenSslContext;
+import io.ringkv.rpc.tls.PemFile;
+import io.ringkv.rpc.tls.OwnCertificate;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ClientAuth;
@@ -53,7 +63,7 @@ public final class ProcessTls implements AutoCloseable {
             SslContext clientPort,
             SslContext gatewayPorts,
             RaftTls.Contexts raft,
-            Instant expiry) {}
+            X509ExtendedTrustManager memberAuthorities, Instant expiry) {}
 
     private ProcessTls(TlsConfig config, @Nullable String advertiseHost, boolean isExposed) {
         this.config = config;
@@ -62,11 +72,7 @@ public final class ProcessTls implements AutoCloseable {
             this.files = null;
             this.timer = null;
         } else {
-            TlsFiles<Contexts> read = new TlsFiles<>(
-                    config.caFile(),
-                    config.certificateFile(),
-                    config.keyFile(),
-                    material -> prepare(material, advertiseHost));
+            TlsFiles<Contexts> read = new TlsFiles<>(config.files(), content -> prepare(content, advertiseHost));
             this.files = read;
             this.timer = Threads.timer("tls-reload");
             Threads.repeat(timer, read::reload, RELOAD_MILLIS);
@@ -86,7 +92,7 @@ public final class ProcessTls implements AutoCloseable {
                     "event=tls-enabled mode={} expires={} library={}",
                     config.mode().text(),
                     tls.contexts().expiry,
-                    OpenSsl.isAvailable() ? OpenSsl.versionString() : "JDK");
+                    tls.contexts().clientPort instanceof OpenSslContext ? OpenSsl.versionString() : "JDK");
         }
         if (tls.isExposed && config.mode().acceptsPlaintext()) {
             LOG.warn(
@@ -102,20 +108,28 @@ public final class ProcessTls implements AutoCloseable {
         return new ProcessTls(config, null, false);
     }
 
-    private Contexts prepare(TlsMaterial material, @Nullable String host) {
-        Instant expiry = MemberCertificate.check(material, config, host);
+    private Contexts prepare(Function<Path, PemFile> content, @Nullable String host) {
+List<X509Certificate> authorities = new ArrayList<>(content.apply(config.memberCaFile()).certificates());
+TlsMaterial material = new TlsMaterial(certificate(content, config.certificateFile(), config.keyFile()), TlsMaterial.trusting(authorities));
+Instant expiry = MemberCertificate.check(material, config, host);
+OwnCertificate shown = material.own();
+if (config.hasPublicCertificate()) {
+shown = certificate(content, config.publicCertificateFile(), config.publicKeyFile());
+expiry = Collections.min(List.of(expiry, MemberCertificate.checkPublic(shown, config.publicCertificateFile(), host)));
+}
+authorities.addAll(content.apply(config.caFile()).certificates());
         TlsMaterial members =
                 new TlsMaterial(material.own(), new PeerTrust(material.trust(), config.memberNames(), this::refused));
-        TlsMaterial clients = new TlsMaterial(material.own(), new PeerTrust(material.trust(), null, this::refused));
+        TlsMaterial clients = new TlsMaterial(shown, new PeerTrust(TlsMaterial.trusting(authorities), null, this::refused));
         ClientAuth clientAuth = config.requiresClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
         return new Contexts(
-                members.clientContext(),
+                members.clientContext(List.of("h2", GrpcHandshake.MEMBER_PROTOCOL)),
                 members.serverContext(ClientAuth.REQUIRE, true),
                 clients.serverContext(clientAuth, true),
                 clients.serverContext(clientAuth, false),
-                new RaftTls.Contexts(members),
-                expiry);
-    }
+                new RaftTls.Contexts(members), material.trust(), expiry); }
+
+private static OwnCertificate certificate(Function<Path, PemFile> content, Path certificate, Path key) { return OwnCertificate.of(certificate, content.apply(certificate), content.apply(key)); }
 
     private void refused(X509Certificate certificate, CertificateException reason) {
         if (mayLogRefusal.getAndSet(false)) {
@@ -142,14 +156,14 @@ public final class ProcessTls implements AutoCloseable {
     /** Secures a gRPC port for clients. */
     public void secureClientPort(NettyServerBuilder server) {
         if (files != null) {
-            new GrpcHandshake(() -> contexts().clientPort, this).applyTo(server);
+            new GrpcHandshake(fromMember -> fromMember && config.hasPublicCertificate() ? contexts().peerPort : contexts().clientPort, this).applyTo(server);
         }
     }
 
     /** Secures a gRPC port that accepts only members. */
     public void securePeerPort(NettyServerBuilder server) {
         if (files != null) {
-            new GrpcHandshake(() -> contexts().peerPort, this).applyTo(server);
+            new GrpcHandshake(fromMember -> contexts().peerPort, this).applyTo(server);
         }
     }
 
@@ -180,18 +194,25 @@ public final class ProcessTls implements AutoCloseable {
     /** Attaches the peer's identity to a session whose handshake has succeeded. */
     void identify(SSLSession session) {
         try {
-            X509Certificate peer = (X509Certificate) session.getPeerCertificates()[0];
-            new PeerIdentity(
-                            true,
-                            CertificateNames.isMember(peer, config.memberNames()),
-                            CertificateNames.commonName(peer))
+            X509Certificate[] chain = Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toArray(X509Certificate[]::new);
+new PeerIdentity(true, isMember(chain), CertificateNames.userName(chain[0]))
                     .attachTo(session);
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             new PeerIdentity(true, false, null).attachTo(session);
         }
     }
 
-    /** What {@code ringkv doctor} checks. */
+    private boolean isMember(X509Certificate[] chain) {
+boolean hasName = CertificateNames.isMember(chain[0], config.memberNames());
+try {
+if (hasName && !config.memberCaFile().equals(config.caFile())) {
+// The handshake of a client port accepts the CAs of clients too.
+contexts().memberAuthorities.checkClientTrusted(chain, "UNKNOWN"); }
+return hasName;
+} catch (CertificateException e) { return false; }
+}
+
+/** What {@code ringkv doctor} checks. */
     public TlsStatus status() {
         TlsStatus.Builder status =
                 TlsStatus.newBuilder().setMode(config.mode().text()).setExposed(isExposed);

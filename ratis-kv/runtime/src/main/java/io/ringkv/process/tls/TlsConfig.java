@@ -14,8 +14,10 @@ import java.util.Locale;
  * The TLS settings, which servers and managers share, and their values.
  *
  * @param mode with {@code OFF}, the other values are not used
- * @param memberNames the common names of members' certificates
+ * @param memberNames the names of members' certificates
  * @param requiresClientCertificate whether the ports for clients refuse a handshake without a certificate
+ * @param memberCaFile the CAs of members, which may be {@code caFile}
+ * @param publicCertificateFile the certificate that clients see, which may be {@code certificateFile}
  */
 public record TlsConfig(
         TlsMode mode,
@@ -23,7 +25,7 @@ public record TlsConfig(
         Path certificateFile,
         Path keyFile,
         List<String> memberNames,
-        boolean requiresClientCertificate) {
+        boolean requiresClientCertificate, Path memberCaFile, Path publicCertificateFile, Path publicKeyFile) {
 
     /** The common name of the member certificates of {@code ringkv tls}. */
     public static final String MEMBER_NAME = "ringkv-member";
@@ -42,7 +44,10 @@ public record TlsConfig(
             "tls.ca-file",
             SettingTypes.text(),
             "",
-            "PEM file with the CAs that sign the certificates of members and clients.");
+            "PEM file with the CAs that sign the certificates of clients and, without tls.member-ca-file, of members.");
+private static final Setting<String> MEMBER_CA_FILE = Setting.of("tls.member-ca-file", SettingTypes.text(), "", "PEM file with the only CAs that may sign the certificates of members. The default is tls.ca-file.");
+private static final Setting<String> PUBLIC_CERTIFICATE_FILE = Setting.of("tls.public-cert-file", SettingTypes.text(), "", "PEM file with the certificate that clients see instead of tls.cert-file. It needs only serverAuth.");
+private static final Setting<String> PUBLIC_KEY_FILE = Setting.of("tls.public-key-file", SettingTypes.text(), "", "PEM file with the private key of tls.public-cert-file.");
 
     private static final Setting<String> MODE = Setting.of(
             "tls.mode",
@@ -57,7 +62,8 @@ public record TlsConfig(
             SettingTypes.listOf(SettingTypes.text()),
             List.of(MEMBER_NAME),
             "Common names (CN) of the certificates of servers and managers, such as kv1.example.com or"
-                    + " *.kv.example.com. Whoever has a server certificate with such a name has full access.");
+                    + " *.kv.example.com. Whoever has a server certificate with such a name has full access."
++ " A certificate without a common name is matched by its subject alternative names.");
 
     private static final Setting<String> CLIENT_CERTIFICATE = Setting.of(
             "tls.client-cert",
@@ -67,7 +73,7 @@ public record TlsConfig(
 
     /** All TLS settings. */
     public static final Settings SETTINGS =
-            Settings.of(CERTIFICATE_FILE, KEY_FILE, CA_FILE, MODE, MEMBER_NAMES, CLIENT_CERTIFICATE);
+            Settings.of(CERTIFICATE_FILE, KEY_FILE, CA_FILE, MEMBER_CA_FILE, PUBLIC_CERTIFICATE_FILE, PUBLIC_KEY_FILE, MODE, MEMBER_NAMES, CLIENT_CERTIFICATE);
 
     /** Plaintext. */
     public static final TlsConfig OFF =
@@ -78,6 +84,14 @@ public record TlsConfig(
         memberNames = List.copyOf(memberNames);
     }
 
+/** One CA file and one certificate for both members and clients. */
+public TlsConfig(TlsMode mode, Path caFile, Path certificateFile, Path keyFile, List<String> memberNames, boolean requiresClientCertificate) {
+this(mode, caFile, certificateFile, keyFile, memberNames, requiresClientCertificate, caFile, certificateFile, keyFile); }
+
+List<Path> files() { return List.of(caFile, certificateFile, keyFile, memberCaFile, publicCertificateFile, publicKeyFile); }
+
+boolean hasPublicCertificate() { return !publicCertificateFile.equals(certificateFile); }
+
     /**
      * Reads the values from a configuration that includes {@link #SETTINGS}.
      *
@@ -85,7 +99,8 @@ public record TlsConfig(
      */
     public static TlsConfig of(Config config) {
         boolean required = config.get(CLIENT_CERTIFICATE).equals("required");
-        String files = config.get(CERTIFICATE_FILE) + config.get(KEY_FILE) + config.get(CA_FILE);
+        String publicFiles = config.get(PUBLIC_CERTIFICATE_FILE) + config.get(PUBLIC_KEY_FILE);
+String files = config.get(CERTIFICATE_FILE) + config.get(KEY_FILE) + config.get(CA_FILE) + config.get(MEMBER_CA_FILE) + publicFiles;
         TlsMode automatic = files.isEmpty() && !required ? TlsMode.OFF : TlsMode.REQUIRE;
         TlsMode mode = config.get(MODE).equals("auto")
                 ? automatic
@@ -98,7 +113,7 @@ public record TlsConfig(
                         file(config, CERTIFICATE_FILE),
                         file(config, KEY_FILE),
                         config.get(MEMBER_NAMES),
-                        required);
+                        required, file(config, config.get(MEMBER_CA_FILE).isEmpty() ? CA_FILE : MEMBER_CA_FILE), file(config, publicFiles.isEmpty() ? CERTIFICATE_FILE : PUBLIC_CERTIFICATE_FILE), file(config, publicFiles.isEmpty() ? KEY_FILE : PUBLIC_KEY_FILE));
     }
 
     private static Path file(Config config, Setting<String> setting) {

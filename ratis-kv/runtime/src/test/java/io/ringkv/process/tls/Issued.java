@@ -1,5 +1,8 @@
 package io.ringkv.process.tls;
 
+import java.security.PrivateKey;
+import io.ringkv.rpc.tls.PemFile;
+import org.bouncycastle.asn1.x500.RDN;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
@@ -31,7 +34,9 @@ import org.jspecify.annotations.Nullable;
 record Issued(X500Name name, KeyPair keys, String chain, boolean isRoot) {
 
     static Issued root(String name) throws Exception {
-        return make(null, "CN=" + name, "EC", true, 100);
+        return root(name, "EC"); }
+
+static Issued root(String name, String algorithm) throws Exception { return make(null, "CN=" + name, algorithm, true, 100);
     }
 
     Issued intermediate(int days) throws Exception {
@@ -48,7 +53,7 @@ record Issued(X500Name name, KeyPair keys, String chain, boolean isRoot) {
         KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm);
         generator.initialize(algorithm.equals("RSA") ? 2048 : algorithm.equals("EC") ? 256 : 255);
         KeyPair keys = generator.generateKeyPair();
-        X500Name name = new X500Name(subject);
+        X500Name name = subject.isEmpty() ? new X500Name(new RDN[0]) : new X500Name(subject);
         X509v3CertificateBuilder builder = new JcaX509v3CertificateBuilder(
                         issuer == null ? name : issuer.name,
                         BigInteger.valueOf(keys.getPublic().hashCode()).abs(),
@@ -58,14 +63,12 @@ record Issued(X500Name name, KeyPair keys, String chain, boolean isRoot) {
                         keys.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa))
                 .addExtension(
-                        Extension.subjectAlternativeName,
-                        false,
-                        new GeneralNames(new GeneralName(GeneralName.iPAddress, "127.0.0.1")));
+                        Extension.subjectAlternativeName, subject.isEmpty(), new GeneralNames(new GeneralName[] {new GeneralName(GeneralName.iPAddress, "127.0.0.1"), new GeneralName(GeneralName.dNSName, "alt.kv.example.com")}));
         if (purposes.length > 0) {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
         }
-        byte[] signed = builder.build(new JcaContentSignerBuilder("SHA256withECDSA")
-                        .build((issuer == null ? keys : issuer.keys).getPrivate()))
+        PrivateKey signer = (issuer == null ? keys : issuer.keys).getPrivate();
+byte[] signed = builder.build(new JcaContentSignerBuilder(PemFile.signatureAlgorithm(signer)).build(signer))
                 .getEncoded();
         String rest = issuer == null || issuer.isRoot ? "" : issuer.chain;
         return new Issued(name, keys, pem("CERTIFICATE", signed) + rest, issuer == null);

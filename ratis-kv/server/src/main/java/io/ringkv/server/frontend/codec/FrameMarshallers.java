@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.codec;
 
+import io.ringkv.process.rpc.BoundedRequests;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
@@ -15,7 +16,7 @@ import java.io.OutputStream;
  */
 public final class FrameMarshallers {
     /** Messages received. */
-    public static final Marshaller<byte[]> RECEIVED = new Received();
+    public static final Marshaller<byte[]> RECEIVED = BoundedRequests.UNPARSED;
 
     /** Messages to be sent; the buffer may be used again as soon as the message is handed to gRPC. */
     public static final Marshaller<WireBuffer> SENT = new Sent();
@@ -28,25 +29,6 @@ public final class FrameMarshallers {
     public static final WireBuffer RESET = new WireBuffer();
 
     private FrameMarshallers() {}
-
-    private static final class Received implements Marshaller<byte[]> {
-        @Override
-        public InputStream stream(byte[] message) {
-            return new ByteArrayInputStream(message);
-        }
-
-        @Override
-        public byte[] parse(InputStream stream) {
-            try {
-                return stream.readNBytes(stream instanceof KnownLength ? stream.available() : Integer.MAX_VALUE);
-            } catch (IOException e) {
-                throw Status.INTERNAL
-                        .withDescription("Cannot read a message")
-                        .withCause(e)
-                        .asRuntimeException();
-            }
-        }
-    }
 
     private static final class Sent implements Marshaller<WireBuffer> {
         @Override

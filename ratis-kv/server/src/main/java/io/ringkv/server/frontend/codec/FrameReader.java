@@ -1,5 +1,9 @@
 package io.ringkv.server.frontend.codec;
 
+import io.ringkv.process.rpc.MessageBounds;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
@@ -80,7 +84,7 @@ public final class FrameReader {
                 if (tag == delimited(HELLO_OR_CLUSTER_ID)) {
                     byte[] field = in.readByteArray();
                     if (isStream) {
-                        hello = Hello.parseFrom(field);
+                        hello = Hello.parseFrom(bounded(Hello.getDescriptor(), field));
                     } else {
                         clusterId = field;
                     }
@@ -143,7 +147,7 @@ public final class FrameReader {
             case 13 << 3 -> header.consistency = in.readEnum();
             case 14 << 3 -> header.minimumRevision = in.readUInt64();
             case 30 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED ->
-                header.onBehalfOf = OnBehalfOf.parseFrom(in.readByteArray());
+                header.onBehalfOf = OnBehalfOf.parseFrom(bounded(OnBehalfOf.getDescriptor(), in.readByteArray()));
             case 19 << 3 | WireFormat.WIRETYPE_FIXED64 -> header.claim = in.readFixed64();
             case 20 << 3 ->
                 header.holdMillis =
@@ -170,4 +174,9 @@ public final class FrameReader {
     private static int varint(int field) {
         return field << 3;
     }
+
+/** Headers are parsed before the caller is checked, and a frame may have thousands. */
+private static byte[] bounded(Descriptor type, byte[] header) throws IOException {
+try { MessageBounds.HEADER.check(type, header, 0, header.length); return header; } catch (RingKvException e) { throw new IOException(e.getMessage(), e); }
+}
 }

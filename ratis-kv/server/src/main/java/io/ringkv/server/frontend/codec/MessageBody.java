@@ -1,5 +1,6 @@
 package io.ringkv.server.frontend.codec;
 
+import io.ringkv.process.rpc.MessageBounds;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -259,6 +260,7 @@ public record MessageBody(
         /** Rejects unknown fields at any depth, because a later release could give them a meaning in the log. */
         <T extends Message> T parse(Parser<T> parser) {
             try {
+MessageBounds.REQUEST.check(parser.parseFrom(ByteString.EMPTY).getDescriptorForType(), frame, offset, length);
                 T known = DiscardUnknownFieldsParser.wrap(parser).parseFrom(frame, offset, length);
                 if (known.getSerializedSize() != length && !known.equals(parser.parseFrom(frame, offset, length))) {
                     throw new RingKvException(
