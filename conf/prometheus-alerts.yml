@@ -66,6 +66,14 @@ groups:
           summary: "{{ $labels.instance }} has found that committed writes were lost."
           description: "Run `ringkv doctor`, and see docs/operate/disaster-recovery.md."
 
+      - alert: RingKvTableFilling
+        expr: ringkv_table_fill_ratio > 0.7
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is running out of {{ $labels.table }}."
+          description: "Run `ringkv doctor`."
+
       - alert: RingKvRequestsFailing
         expr: |
           sum by (job) (rate(ringkv_request_duration_seconds_count{outcome=~"overloaded|read_only|unavailable|outcome_unknown|internal"}[5m]))

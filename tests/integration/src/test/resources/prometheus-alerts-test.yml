@@ -30,6 +30,8 @@ tests:
       - {series: 'jvm_gc_live_data_size_bytes{job="ringkv-healthy"}', values: 50+0x60}
       - {series: 'process_files_max_files{job="ringkv-healthy"}', values: 100+0x60}
       - {series: 'process_files_open_files{job="ringkv-healthy"}', values: 10+0x60}
+      - {series: 'ringkv_table_fill_ratio{job="ringkv-healthy"}', values: 0.5+0x60}
+      - {series: 'ringkv_table_fill_ratio{job="ringkv-faulty"}', values: 0.75+0x60}
       - {series: 'up{job="ringkv-faulty"}', values: 0+0x60}
       - {series: 'ringkv_build_info{job="ringkv-faulty"}', values: 1+0x60}
       - {series: 'ringkv_manager_is_leader{job="ringkv-faulty"}', values: 0+0x60}
@@ -67,6 +69,7 @@ tests:
         eval_time: 1h
         exp_samples:
           - {labels: '{job="ringkv-faulty", alertname="RingKvProcessDown"}', value: 1}
+          - {labels: '{job="ringkv-faulty", alertname="RingKvTableFilling"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvClusterDown"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvNoManagerLeader"}', value: 1}
           - {labels: '{job="ringkv-faulty", alertname="RingKvServerUnresponsive"}', value: 1}

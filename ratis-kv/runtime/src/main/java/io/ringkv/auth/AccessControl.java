@@ -1,6 +1,5 @@
 package io.ringkv.auth;
 
-import io.ringkv.process.rpc.BoundedRequests;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.ringkv.auth.rules.AccessChanges;
@@ -11,6 +10,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.DataDirectory;
+import io.ringkv.process.rpc.BoundedRequests;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.AccessRulesFile;

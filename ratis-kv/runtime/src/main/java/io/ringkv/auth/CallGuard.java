@@ -1,7 +1,5 @@
 package io.ringkv.auth;
 
-import io.ringkv.process.rpc.BoundedRequests;
-import io.ringkv.process.rpc.MessageBounds;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.grpc.Context;
@@ -21,6 +19,8 @@ import io.ringkv.auth.rules.Requirement;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.process.rpc.BoundedRequests;
+import io.ringkv.process.rpc.MessageBounds;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.OnBehalfOf;
@@ -80,14 +80,21 @@ final class CallGuard implements ServerInterceptor {
     }
 
     static MessageBounds boundsOf(String method) {
-return switch (MethodRule.of(method)) { case PUBLIC, MEMBER_IF_ENCRYPTED, USER, PEER_PORT, NOBODY -> MessageBounds.SMALL; case PER_OPERATION, ADMIN, MEMBER -> MessageBounds.REQUEST; };
-}
+        return switch (MethodRule.of(method)) {
+            case PUBLIC, MEMBER_IF_ENCRYPTED, USER, PEER_PORT, NOBODY -> MessageBounds.SMALL;
+            case PER_OPERATION, ADMIN, MEMBER -> MessageBounds.REQUEST;
+        };
+    }
 
-private abstract static class CheckedListener<Q> extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q> implements BoundedRequests.Precheck {
-CheckedListener(ServerCall.Listener<Q> service) { super(service); }
-}
+    private abstract static class CheckedListener<Q>
+            extends ForwardingServerCallListener.SimpleForwardingServerCallListener<Q>
+            implements BoundedRequests.Precheck {
+        CheckedListener(ServerCall.Listener<Q> service) {
+            super(service);
+        }
+    }
 
-private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, RingKvException reason) {
+    private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, RingKvException reason) {
         StatusRuntimeException status = FailureStatus.toStatus(reason);
         call.close(status.getStatus(), Objects.requireNonNullElseGet(status.getTrailers(), Metadata::new));
         return new ServerCall.Listener<>() {};
@@ -138,10 +145,14 @@ private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, RingKvEx
 
         Listener<Q> start(Requirement requirement, Context context, Metadata headers, ServerCallHandler<Q, P> next) {
             Listener<Q> service = Contexts.interceptCall(context, this, headers, next);
-            return new CheckedListener<>(service) { private boolean isRefused;
+            return new CheckedListener<>(service) {
+                private boolean isRefused;
 
-/** A user's small request is parsed even without the right, so that the audit log says what it tried. */
-@Override public void beforeParsing(int bytes) { caller.require(bytes <= Limits.MAX_KEY_BYTES ? Requirement.USER : requirement, methodName()); }
+                /** A user's small request is parsed even without the right, so that the audit log says what it tried. */
+                @Override
+                public void beforeParsing(int bytes) {
+                    caller.require(bytes <= Limits.MAX_KEY_BYTES ? Requirement.USER : requirement, methodName());
+                }
 
                 @Override
                 public void onMessage(Q request) {
@@ -181,13 +192,16 @@ private static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, RingKvEx
             };
         }
 
-        private String methodName() { return getMethodDescriptor().getFullMethodName().replace("ringkv.v1.", ""); }
+        private String methodName() {
+            return getMethodDescriptor().getFullMethodName().replace("ringkv.v1.", "");
+        }
 
-private String describe(Q request) { String method = methodName();
+        private String describe(Q request) {
+            String method = methodName();
             if (request instanceof ChangeRequest change && change.hasChangeAccess()) {
                 return method + " " + AccessText.of(change.getChangeAccess());
             }
-            
+
             return request instanceof Message message && message.getSerializedSize() <= Limits.MAX_KEY_BYTES
                     ? (method + " "
                                     + TextFormat.printer()

@@ -132,7 +132,13 @@ public final class Caller {
                 || !proved().user().isEmpty();
     }
 
-    private boolean userExists() {
+    /** Whether authentication is enabled and the caller has proved to be a user. */
+    public boolean isSignedInUser() {
+        return access.policy().rules().getEnabled() && userExists() && isAccepted();
+    }
+
+    /** Whether the rules have the user that the caller claims to be. */
+    public boolean userExists() {
         return access.policy().rightsOf(claim.user()) != null;
     }
 

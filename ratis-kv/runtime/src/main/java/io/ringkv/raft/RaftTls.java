@@ -1,6 +1,5 @@
 package io.ringkv.raft;
 
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import io.ringkv.rpc.tls.TlsMaterial;
 import java.util.List;
 import java.util.Objects;
@@ -22,6 +21,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +53,9 @@ public final class RaftTls {
 
         private static SslContext build(SslContextBuilder builder, TlsMaterial members) {
             try {
-                return (members.needsJdk() ? GrpcSslContexts.configure(builder, SslProvider.JDK) : GrpcSslContexts.configure(builder))
+                return (members.needsJdk()
+                                ? GrpcSslContexts.configure(builder, SslProvider.JDK)
+                                : GrpcSslContexts.configure(builder))
                         .protocols(TlsMaterial.PROTOCOLS)
                         .ciphers(TlsMaterial.CIPHERS)
                         .trustManager(members.trust())

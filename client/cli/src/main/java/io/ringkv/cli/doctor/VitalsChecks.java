@@ -10,13 +10,17 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The {@code doctor} checks of disk trend, clocks and heap, based on the servers' heartbeats. Pure. */
+/** The {@code doctor} checks of disk trend, clocks, heap and tables, based on the servers' heartbeats. Pure. */
 final class VitalsChecks {
     private static final int PERCENT = 100;
     private static final long CLOCK_WARNING_MILLIS = 1_000;
     private static final int HEAP_WARNING_PERCENT = 80;
+    /** Below the three quarters at which a single user is refused. */
+    private static final int TABLE_WARNING_PERCENT = 70;
+
     private static final long DISK_WARNING_SECONDS = TimeUnit.DAYS.toSeconds(3);
 
     private final List<ServerStatus> servers;
@@ -28,7 +32,9 @@ final class VitalsChecks {
     /** Runs all checks. Returns nothing if no manager leader has received a heartbeat. */
     static List<DoctorFinding> of(ClusterView view) {
         VitalsChecks checks = new VitalsChecks(view);
-        return checks.servers.isEmpty() ? List.of() : List.of(checks.diskTrend(), checks.clocks(), checks.heaps());
+        return checks.servers.isEmpty()
+                ? List.of()
+                : List.of(checks.diskTrend(), checks.clocks(), checks.heaps(), checks.tables());
     }
 
     private DoctorFinding diskTrend() {
@@ -82,6 +88,25 @@ final class VitalsChecks {
                         "Garbage collection takes more and more time, and a server that runs out of memory exits.",
                         "Increase the heap, for example with RINGKV_HEAP=4g, or add servers with ringkv server "
                                 + "--join HOST:PORT.");
+    }
+
+    private DoctorFinding tables() {
+        String filling = named(server -> !fillingTables(server).isEmpty(), VitalsChecks::fillingTables);
+        return filling == null
+                ? DoctorFinding.ok("tables", "no server reports a table that is filling up")
+                : DoctorFinding.warning(
+                        "tables",
+                        filling,
+                        "A full table refuses new entries, first those of the user who has the most.",
+                        "Share and close clients, and end unused leases and watches. A larger heap admits more sessions.");
+    }
+
+    private static String fillingTables(ServerStatus server) {
+        return server.getVitals().getTableFillMap().entrySet().stream()
+                .filter(table -> table.getValue() * PERCENT >= TABLE_WARNING_PERCENT)
+                .map(table -> table.getKey() + " " + Math.round(table.getValue() * PERCENT) + " % full")
+                .sorted()
+                .collect(Collectors.joining(" and "));
     }
 
     private static long heapShare(ServerStatus server) {

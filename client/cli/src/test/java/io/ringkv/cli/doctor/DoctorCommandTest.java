@@ -206,6 +206,10 @@ final class DoctorCommandTest {
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setDiskFullInSeconds(90_000)),
                 problem(
+                        "tables",
+                        DoctorFinding.Severity.WARNING,
+                        status -> vitals(status).putTableFill("sessions", 0.75)),
+                problem(
                         "clocks",
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setClockAheadMillis(-1_500)),

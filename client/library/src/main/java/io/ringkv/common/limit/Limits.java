@@ -71,8 +71,8 @@ public final class Limits {
     /** The number of results that a session keeps, counted from its smallest outstanding sequence number. */
     public static final int SESSION_WINDOW = 1024;
 
-    /** Maximum number of sessions of a shard. */
-    public static final int MAX_SESSIONS = 20_000;
+    /** Maximum number of sessions of a shard. A server with a small heap admits fewer. */
+    public static final int MAX_SESSIONS = 250_000;
 
     /** Maximum size of sessions and their results in a shard. */
     public static final long MAX_SESSION_BYTES = 64L * MIB;

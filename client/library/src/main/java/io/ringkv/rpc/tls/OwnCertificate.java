@@ -1,6 +1,5 @@
 package io.ringkv.rpc.tls;
 
-import java.security.interfaces.EdECPublicKey;
 import java.net.Socket;
 import java.nio.file.Path;
 import java.security.Principal;
@@ -9,6 +8,7 @@ import java.security.PublicKey;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
+import java.security.interfaces.EdECPublicKey;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLEngine;
@@ -35,7 +35,8 @@ public final class OwnCertificate extends X509ExtendedKeyManager {
         chain.forEach(certificate -> checkDates(path, certificate));
         PublicKey owner = chain.get(0).getPublicKey();
         // BoringSSL accepts only RSA and these curves. A peer avoids it if it trusts an Ed25519 CA; see TlsMaterial.
-boolean isEd25519 = isEd25519(owner) && chain.stream().allMatch(each -> each.getSigAlgName().equals("Ed25519"));
+        boolean isEd25519 = isEd25519(owner)
+                && chain.stream().allMatch(each -> each.getSigAlgName().equals("Ed25519"));
         if (!(owner instanceof ECPublicKey ec
                 ? Set.of(256, 384).contains(ec.getParams().getOrder().bitLength())
                 : owner.getAlgorithm().equals("RSA") || isEd25519)) {
@@ -43,7 +44,7 @@ boolean isEd25519 = isEd25519(owner) && chain.stream().allMatch(each -> each.get
                     path,
                     "has a certificate for an unsupported kind of " + owner.getAlgorithm() + " key",
                     "Use an RSA key, an EC key on the curve P-256 or P-384, or an Ed25519 key whose CAs all have"
-+ " Ed25519 keys");
+                            + " Ed25519 keys");
         }
         return new OwnCertificate(
                 chain,
@@ -54,9 +55,12 @@ boolean isEd25519 = isEd25519(owner) && chain.stream().allMatch(each -> each.get
                                 "Use the matching key, and put the certificate before those of intermediate CAs")));
     }
 
-    static boolean isEd25519(PublicKey key) { return key instanceof EdECPublicKey edwards && edwards.getParams().getName().equals("Ed25519"); }
+    static boolean isEd25519(PublicKey key) {
+        return key instanceof EdECPublicKey edwards
+                && edwards.getParams().getName().equals("Ed25519");
+    }
 
-/** Throws {@code TLS_FILE_INVALID} for a certificate that is not valid now. */
+    /** Throws {@code TLS_FILE_INVALID} for a certificate that is not valid now. */
     public static void checkDates(Path path, X509Certificate certificate) {
         try {
             certificate.checkValidity();

@@ -132,14 +132,20 @@ public final class PemFile {
 
     /** The name of a signature algorithm for an RSA, EC or Ed25519 key. */
     public static String signatureAlgorithm(PrivateKey key) {
-        return switch (key.getAlgorithm()) { case "EC" -> "SHA256withECDSA"; case "EdDSA", "Ed25519" -> "Ed25519"; default -> "SHA256withRSA"; };
+        return switch (key.getAlgorithm()) {
+            case "EC" -> "SHA256withECDSA";
+            case "EdDSA", "Ed25519" -> "Ed25519";
+            default -> "SHA256withRSA";
+        };
     }
 
     private static boolean isPair(PrivateKey key, PublicKey owner) throws GeneralSecurityException {
         Signature signature = Signature.getInstance(signatureAlgorithm(key));
         signature.initSign(key);
+        signature.update(owner.getEncoded());
         byte[] signed = signature.sign();
         signature.initVerify(owner);
+        signature.update(owner.getEncoded());
         return signature.verify(signed);
     }
 

@@ -33,13 +33,18 @@ public final class TlsFiles<T> {
      * @throws RingKvException {@code TLS_FILE_INVALID}
      */
     public TlsFiles(Path ca, @Nullable Path certificate, @Nullable Path key, Function<TlsMaterial, T> prepare) {
-        this(Stream.of(ca, certificate, key).filter(Objects::nonNull).toList(), files -> prepare.apply(new TlsMaterial(
-certificate == null || key == null ? null : OwnCertificate.of(certificate, files.apply(certificate), files.apply(key)), TlsMaterial.trusting(files.apply(ca).certificates()))));
-}
+        this(
+                Stream.of(ca, certificate, key).filter(Objects::nonNull).toList(),
+                files -> prepare.apply(new TlsMaterial(
+                        certificate == null || key == null
+                                ? null
+                                : OwnCertificate.of(certificate, files.apply(certificate), files.apply(key)),
+                        TlsMaterial.trusting(files.apply(ca).certificates()))));
+    }
 
-/** Reads any set of files. {@code prepare} looks up their content by path. */
-public TlsFiles(List<Path> paths, Function<Function<Path, PemFile>, T> prepare) {
-this.paths = paths.stream().distinct().toList();
+    /** Reads any set of files. {@code prepare} looks up their content by path. */
+    public TlsFiles(List<Path> paths, Function<Function<Path, PemFile>, T> prepare) {
+        this.paths = paths.stream().distinct().toList();
         this.prepare = prepare;
         this.loaded = read(this.paths);
         this.current = parse(loaded);
@@ -49,7 +54,9 @@ this.paths = paths.stream().distinct().toList();
         return paths.stream().map(PemFile::read).toList();
     }
 
-    private T parse(List<PemFile> files) { return prepare.apply(path -> files.get(paths.indexOf(path))); }
+    private T parse(List<PemFile> files) {
+        return prepare.apply(path -> files.get(paths.indexOf(path)));
+    }
 
     /** Reads the files again, and uses them if they have changed and are valid. */
     public synchronized void reload() {

@@ -1,6 +1,5 @@
 package io.ringkv.rpc.tls;
 
-import java.util.stream.Stream;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSsl;
@@ -15,6 +14,7 @@ import java.security.KeyStore;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -42,7 +42,7 @@ public record TlsMaterial(@Nullable OwnCertificate own, X509ExtendedTrustManager
             "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384");
 
     /** Trusts these CAs. */
-public static X509ExtendedTrustManager trusting(List<X509Certificate> authorities) {
+    public static X509ExtendedTrustManager trusting(List<X509Certificate> authorities) {
         try {
             KeyStore store = KeyStore.getInstance("PKCS12");
             store.load(null, null);
@@ -63,29 +63,36 @@ public static X509ExtendedTrustManager trusting(List<X509Certificate> authoritie
     }
 
     /** A context for outgoing gRPC connections. */
-    public SslContext clientContext() { return clientContext(List.of("h2")); }
+    public SslContext clientContext() {
+        return clientContext(List.of("h2"));
+    }
 
-/** The same, offering these ALPN protocols. */
-public SslContext clientContext(List<String> protocols) {
+    /** The same, offering these ALPN protocols. */
+    public SslContext clientContext(List<String> protocols) {
         SslContextBuilder builder = SslContextBuilder.forClient();
         return build(own == null ? builder : builder.keyManager(own), protocols);
     }
 
     /** A context for accepted connections, of gRPC or of another protocol. */
     public SslContext serverContext(ClientAuth clientAuth, boolean grpc) {
-        return build(SslContextBuilder.forServer(Objects.requireNonNull(own)).clientAuth(clientAuth), grpc ? List.of("h2") : List.of());
+        return build(
+                SslContextBuilder.forServer(Objects.requireNonNull(own)).clientAuth(clientAuth),
+                grpc ? List.of("h2") : List.of());
     }
 
     /** Whether either end may sign with Ed25519, which Netty's BoringSSL can neither do nor verify. */
-public boolean needsJdk() {
-return Stream.concat(Stream.of(trust.getAcceptedIssuers()), own == null ? Stream.empty() : own.chain().stream()).anyMatch(certificate -> OwnCertificate.isEd25519(certificate.getPublicKey()));
-}
+    public boolean needsJdk() {
+        return Stream.concat(Stream.of(trust.getAcceptedIssuers()), own == null ? Stream.empty() : own.chain().stream())
+                .anyMatch(certificate -> OwnCertificate.isEd25519(certificate.getPublicKey()));
+    }
 
-private SslContext build(SslContextBuilder builder, List<String> protocols) { if (!protocols.isEmpty()) {
+    private SslContext build(SslContextBuilder builder, List<String> protocols) {
+        if (!protocols.isEmpty()) {
             builder.applicationProtocolConfig(new ApplicationProtocolConfig(
                     ApplicationProtocolConfig.Protocol.ALPN,
                     ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
-                    ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT, protocols));
+                    ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
+                    protocols));
         }
         try {
             return builder.sslProvider(!needsJdk() && OpenSsl.isAvailable() ? SslProvider.OPENSSL : SslProvider.JDK)

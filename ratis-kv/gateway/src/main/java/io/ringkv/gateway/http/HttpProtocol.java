@@ -39,7 +39,7 @@ public final class HttpProtocol implements Protocol {
 
     private static final int HEADER_BYTES_MAX = 16 << 10;
     private static final int IDLE_SECONDS = 60;
-private static final Pattern PROBE = Pattern.compile("/(livez|readyz)(\\?.*)?");
+    private static final Pattern PROBE = Pattern.compile("/(livez|readyz)(\\?.*)?");
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
     private static final Pattern AUTHORITY = Pattern.compile("(?i)^https?://[^/?]*");
 
@@ -59,8 +59,8 @@ private static final Pattern PROBE = Pattern.compile("/(livez|readyz)(\\?.*)?");
     private boolean isChunked;
     private boolean hasLastResponse;
     private boolean closed;
-/** Set if the connection is beyond the limit of its port. */
-private @Nullable RingKvException portFull;
+    /** Set if the connection is beyond the limit of its port. */
+    private @Nullable RingKvException portFull;
 
     /** Starts a connection. */
     public HttpProtocol(Routes routes, OriginCheck origins, Login login) {
@@ -74,7 +74,11 @@ private @Nullable RingKvException portFull;
         login.attach(channel);
     }
 
-@Override public boolean restrictToProbe(RingKvException refusal) { portFull = refusal; return true; }
+    @Override
+    public boolean restrictToProbe(RingKvException refusal) {
+        portFull = refusal;
+        return true;
+    }
 
     @Override
     public @Nullable GatewayCall next(ByteBuf input, boolean ended) {
@@ -124,8 +128,10 @@ private @Nullable RingKvException portFull;
             throw unreadable(part.decoderResult().cause());
         }
         if (part instanceof HttpRequest request) {
-            if (portFull != null && !PROBE.matcher(request.uri()).matches()) { throw portFull; }
-head = request;
+            if (portFull != null && !PROBE.matcher(request.uri()).matches()) {
+                throw portFull;
+            }
+            head = request;
             checkBody(HttpUtil.getContentLength(request, 0L));
             String coding = String.join(",", request.headers().getAll("Transfer-Encoding"));
             if (!coding.isEmpty() && !coding.equalsIgnoreCase("chunked")) {

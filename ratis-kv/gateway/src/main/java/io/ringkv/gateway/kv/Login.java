@@ -1,16 +1,16 @@
 package io.ringkv.gateway.kv;
 
-import io.ringkv.auth.rules.UserShare;
-import io.ringkv.gateway.net.PortConnections;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.ringkv.auth.Caller;
 import io.ringkv.auth.SignIn;
 import io.ringkv.auth.rules.Requirement;
 import io.ringkv.auth.rules.Rights;
+import io.ringkv.auth.rules.UserShare;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.gateway.net.PortConnections;
 import io.ringkv.process.tls.PeerIdentity;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -73,10 +73,14 @@ public final class Login {
     /** A client for one operation of the present caller. */
     public RingKvClient client() {
         RingKvClient client = clients.apply(caller());
-countConnection(caller().rights(null));
-return client; }
+        countConnection(caller().rights(null));
+        return client;
+    }
 
-private void countConnection(Rights rights) { if (UserShare.appliesTo(rights)) { PortConnections.assign(channel(), caller().tag()); }
+    private void countConnection(Rights rights) {
+        if (UserShare.appliesTo(rights)) {
+            PortConnections.assign(channel(), caller());
+        }
     }
 
     /**
@@ -87,8 +91,8 @@ private void countConnection(Rights rights) { if (UserShare.appliesTo(rights)) {
      */
     public Rights require(String action) {
         Rights rights = caller().require(Requirement.USER, action);
-countConnection(rights);
-return rights;
+        countConnection(rights);
+        return rights;
     }
 
     /**
@@ -121,7 +125,7 @@ return rights;
                 .thenAccept(found -> {
                     caller = found;
                     authorization = header;
-countConnection(found.rights(null));
+                    countConnection(found.rights(null));
                 });
     }
 

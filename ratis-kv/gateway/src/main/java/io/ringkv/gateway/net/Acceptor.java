@@ -20,7 +20,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,12 +34,12 @@ public final class Acceptor implements AutoCloseable {
     private static final Semaphore PERMITS = new Semaphore(PROCESS_CONNECTIONS);
 
     /** The other protocols must not use up the connections of the port that answers health probes. */
-private static final Semaphore HTTP_PERMITS = new Semaphore(PROCESS_CONNECTIONS);
+    private static final Semaphore HTTP_PERMITS = new Semaphore(PROCESS_CONNECTIONS);
 
     private static final int PORT_CONNECTIONS = Math.min(4_096, PROCESS_CONNECTIONS / 2);
 
     /** So many further connections may send a probe or learn why they are refused. A new one displaces the oldest. */
-private static final int EXCESS_CONNECTIONS = Math.min(64, PORT_CONNECTIONS / 4);
+    private static final int EXCESS_CONNECTIONS = Math.min(64, PORT_CONNECTIONS / 4);
 
     private static final int READ_BYTES_MAX = 32 << 10;
     private static final long DRAIN_MILLIS = 1_000;
@@ -78,7 +77,8 @@ private static final int EXCESS_CONNECTIONS = Math.min(64, PORT_CONNECTIONS / 4)
         PortConnections open = new PortConnections(PORT_CONNECTIONS, EXCESS_CONNECTIONS);
         ChannelFuture bound = new ServerBootstrap()
                 .group(listening.group(), serving.group())
-                .channelFactory(() -> new LimitedServerChannel(PORT_CONNECTIONS + 2 * EXCESS_CONNECTIONS, name.equals("http") ? HTTP_PERMITS : PERMITS))
+                .channelFactory(() -> new LimitedServerChannel(
+                        PORT_CONNECTIONS + 2 * EXCESS_CONNECTIONS, name.equals("http") ? HTTP_PERMITS : PERMITS))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
@@ -109,10 +109,12 @@ private static final int EXCESS_CONNECTIONS = Math.min(64, PORT_CONNECTIONS / 4)
         channel.pipeline().addLast(connection);
         connections.add(connection);
         var unused = channel.closeFuture().addListener(closed -> connections.remove(connection));
-RingKvException full = open.add(channel);
-boolean isRefused = full != null && !protocol.restrictToProbe(full);
-tls.secure(channel, isRefused, connection::refuse);
-if (full != null && isRefused) { connection.refuse(full); }
+        RingKvException full = open.add(channel);
+        boolean isRefused = full != null && !protocol.restrictToProbe(full);
+        tls.secure(channel, isRefused, connection::refuse);
+        if (full != null && isRefused) {
+            connection.refuse(full);
+        }
     }
 
     /** Closes the ports, and waits up to 1 s for the replies to the requests that were read. */

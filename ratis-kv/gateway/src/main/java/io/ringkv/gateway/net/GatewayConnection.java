@@ -302,6 +302,8 @@ public final class GatewayConnection extends ChannelInboundHandlerAdapter {
                     .build());
         } else if (protocol.idleSeconds() > 0 && inputSeconds > protocol.idleSeconds()) {
             finish();
+        } else if (inputSeconds > STALL_SECONDS && PortConnections.hasDeletedUser(channel)) {
+            finish();
         } else if (memorySeconds > 0) {
             schedule();
         }

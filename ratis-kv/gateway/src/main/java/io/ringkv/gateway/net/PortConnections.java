@@ -1,65 +1,91 @@
 package io.ringkv.gateway.net;
 
-import org.jspecify.annotations.Nullable;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.netty.channel.Channel;
 import io.netty.util.AttributeKey;
-import java.util.Map;
-import java.util.HashMap;
-import java.util.Set;
-import java.util.LinkedHashSet;
+import io.ringkv.auth.Caller;
 import io.ringkv.auth.rules.UserCounts;
 import io.ringkv.auth.rules.UserShare;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The connections of one port, and each user's share of them. Confined to their event loop. */
 public final class PortConnections {
-private static final AttributeKey<PortConnections> PORT = AttributeKey.valueOf(PortConnections.class, "port");
+    private static final AttributeKey<PortConnections> PORT = AttributeKey.valueOf(PortConnections.class, "port");
 
-private final int limit;
-private final int excessMax;
-private final Set<Channel> excess = new LinkedHashSet<>();
-private final Map<Channel, Integer> users = new HashMap<>();
-private final UserCounts counts = new UserCounts();
-private int open;
+    private static final AttributeKey<Caller> USER = AttributeKey.valueOf(PortConnections.class, "user");
 
-PortConnections(int limit, int excessMax) { this.limit = limit; this.excessMax = excessMax; }
+    private final int limit;
+    private final int excessMax;
+    private final Set<Channel> excess = new LinkedHashSet<>();
+    private final Map<Channel, Integer> users = new HashMap<>();
+    private final UserCounts counts = new UserCounts();
+    private int open;
 
-/** Counts a connection until it closes, and returns an error if it is beyond the limit. */
-@Nullable RingKvException add(Channel channel) {
-if (open < limit) {
-open++;
-channel.attr(PORT).set(this);
-var unused = channel.closeFuture().addListener(closed -> { open--; release(channel); });
-return null;
-}
-if (excess.size() >= excessMax) {
-Channel oldest = excess.iterator().next();
-excess.remove(oldest);
-var unused = oldest.close();
-}
-excess.add(channel);
-var unused = channel.closeFuture().addListener(closed -> excess.remove(channel));
-return new RingKvException(ErrorCode.TOO_MANY_CONNECTIONS, "The port has reached its limit of " + limit + " connections");
-}
+    PortConnections(int limit, int excessMax) {
+        this.limit = limit;
+        this.excessMax = excessMax;
+    }
 
-/**
- * Counts a connection for the user with this tag, who has signed in on it.
- *
- * @throws RingKvException TOO_MANY_CONNECTIONS; the connection then closes after its replies
- */
-public static void assign(Channel channel, int user) {
-PortConnections port = channel.attr(PORT).get();
-if (port == null || !channel.isOpen() || Integer.valueOf(user).equals(port.users.get(channel))) { return; }
-port.release(channel);
-long own = port.counts.of(user);
-if (UserShare.isUsedUp(own, port.open - 1, port.limit)) {
-channel.pipeline().get(GatewayConnection.class).finish();
-throw new RingKvException(ErrorCode.TOO_MANY_CONNECTIONS, UserShare.describe(own, port.limit, "connections of the port"));
-}
-port.users.put(channel, user);
-port.counts.add(user, 1);
-}
+    /** Counts a connection until it closes, and returns an error if it is beyond the limit. */
+    @Nullable
+    RingKvException add(Channel channel) {
+        if (open < limit) {
+            open++;
+            channel.attr(PORT).set(this);
+            var unused = channel.closeFuture().addListener(closed -> {
+                open--;
+                release(channel);
+            });
+            return null;
+        }
+        if (excess.size() >= excessMax) {
+            Channel oldest = excess.iterator().next();
+            excess.remove(oldest);
+            var unused = oldest.close();
+        }
+        excess.add(channel);
+        var unused = channel.closeFuture().addListener(closed -> excess.remove(channel));
+        return new RingKvException(
+                ErrorCode.TOO_MANY_CONNECTIONS, "The port has reached its limit of " + limit + " connections");
+    }
 
-private void release(Channel channel) { Integer user = users.remove(channel); if (user != null) { counts.add(user, -1); } }
+    /**
+     * Counts a connection for the user who has signed in on it.
+     *
+     * @throws RingKvException TOO_MANY_CONNECTIONS; the connection then closes after its replies
+     */
+    public static void assign(Channel channel, Caller caller) {
+        int user = caller.tag();
+        channel.attr(USER).set(caller);
+        PortConnections port = channel.attr(PORT).get();
+        if (port == null || !channel.isOpen() || Integer.valueOf(user).equals(port.users.get(channel))) {
+            return;
+        }
+        port.release(channel);
+        long own = port.counts.of(user);
+        if (UserShare.isUsedUp(own, port.open - 1, port.limit)) {
+            channel.pipeline().get(GatewayConnection.class).finish();
+            throw new RingKvException(
+                    ErrorCode.TOO_MANY_CONNECTIONS, UserShare.describe(own, port.limit, "connections of the port"));
+        }
+        port.users.put(channel, user);
+        port.counts.add(user, 1);
+    }
+
+    static boolean hasDeletedUser(Channel channel) {
+        Caller caller = channel.attr(USER).get();
+        return caller != null && !caller.userExists();
+    }
+
+    private void release(Channel channel) {
+        Integer user = users.remove(channel);
+        if (user != null) {
+            counts.add(user, -1);
+        }
+    }
 }

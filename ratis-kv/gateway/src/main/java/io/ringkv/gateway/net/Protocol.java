@@ -22,13 +22,15 @@ public interface Protocol {
     default void open(Channel channel) {}
 
     /**
- * Called before any input if the port is full.
- *
- * @return whether the protocol will answer one health probe, and refuse anything else with this error
- */
-default boolean restrictToProbe(RingKvException refusal) { return false; }
+     * Called before any input if the port is full.
+     *
+     * @return whether the protocol will answer one health probe, and refuse anything else with this error
+     */
+    default boolean restrictToProbe(RingKvException refusal) {
+        return false;
+    }
 
-/** Encodes an error as a reply. */
+    /** Encodes an error as a reply. */
     byte[] refusal(RingKvException reason);
 
     /** What it keeps between requests. The memory limit counts it. */

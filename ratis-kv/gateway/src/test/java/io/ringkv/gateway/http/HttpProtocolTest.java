@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.client.Bytes;
 import io.ringkv.client.WatchCursor;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.kv.TestLogins;
@@ -38,6 +40,20 @@ class HttpProtocolTest {
                 routes,
                 new OriginCheck(List.of("kv.example.com", "*.svc.local")),
                 TestLogins.failing("The request is valid"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/livez, alive", "/readyz?verbose, ready", "/, TOO_MANY_CONNECTIONS"})
+    void aFullPortAnswersOneProbeAndNothingElse(String path, String answer) {
+        routes.getPublic("/livez", request -> Response.text(200, "alive"));
+        routes.getPublic("/readyz", request -> Response.text(200, "ready"));
+        Protocol restricted = protocol();
+        assertThat(restricted.restrictToProbe(new RingKvException(ErrorCode.TOO_MANY_CONNECTIONS, "Full")))
+                .isTrue();
+        TestConnection excess = new TestConnection(restricted);
+
+        assertThat(excess.send("GET " + path + " HTTP/1.1\r\n\r\n")).contains(answer);
+        assertThat(excess.isOpen()).isFalse();
     }
 
     @Test

@@ -58,9 +58,10 @@ public final class Listener implements AutoCloseable {
     private static final long KEEP_ALIVE_PERMITTED_MILLIS = 1_000;
 
     /** For the methods to which access control has not given lower bounds. */
-private static final MessageBounds BOUNDS = MessageBounds.ofHeap(Runtime.getRuntime().maxMemory());
+    private static final MessageBounds BOUNDS =
+            MessageBounds.ofHeap(Runtime.getRuntime().maxMemory());
 
-private final Registry registry = new Registry();
+    private final Registry registry = new Registry();
     private final ArrivalLimit arrivals;
     private final Server server;
 
@@ -137,7 +138,10 @@ private final Registry registry = new Registry();
      * streams, which enforce their own timeouts.
      */
     public void serve(ServerServiceDefinition... services) {
-        registry.serve(Stream.of(services).map(service -> BoundedRequests.wrap(service, method -> BOUNDS)).map(this::limited).toList());
+        registry.serve(Stream.of(services)
+                .map(service -> BoundedRequests.wrap(service, method -> BOUNDS))
+                .map(this::limited)
+                .toList());
     }
 
     private ServerServiceDefinition limited(ServerServiceDefinition service) {

@@ -1,6 +1,5 @@
 package io.ringkv.process.tls;
 
-import java.util.stream.Stream;
 import io.netty.util.AsciiString;
 import io.netty.util.NetUtil;
 import java.security.cert.CertificateParsingException;
@@ -9,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
 import javax.naming.ldap.LdapName;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class CertificateNames {
     private static final String SERVER_AUTHENTICATION = "1.3.6.1.5.5.7.3.1";
     private static final int EMAIL_ADDRESS = 1;
-private static final int DNS_NAME = 2;
+    private static final int DNS_NAME = 2;
     private static final int IP_ADDRESS = 7;
 
     private CertificateNames() {}
@@ -27,11 +27,11 @@ private static final int DNS_NAME = 2;
     /** Null unless the subject has exactly one common name: a CA may have checked only one of several. */
     static @Nullable String commonName(X509Certificate certificate) {
         List<Object> names = commonNames(certificate);
-return names.size() == 1 && names.get(0) instanceof String name ? name : null;
-}
+        return names.size() == 1 && names.get(0) instanceof String name ? name : null;
+    }
 
-private static List<Object> commonNames(X509Certificate certificate) {
-List<Object> names = new ArrayList<>();
+    private static List<Object> commonNames(X509Certificate certificate) {
+        List<Object> names = new ArrayList<>();
         try {
             for (Rdn part : new LdapName(certificate.getSubjectX500Principal().getName()).getRdns()) {
                 Attribute values = part.toAttributes().get("CN");
@@ -39,39 +39,53 @@ List<Object> names = new ArrayList<>();
                     names.add(values.get(i));
                 }
             }
-        } catch (NamingException e) { throw new IllegalStateException("The JDK cannot parse a name that it has formatted", e); }
-return names;
-}
+        } catch (NamingException e) {
+            throw new IllegalStateException("The JDK cannot parse a name that it has formatted", e);
+        }
+        return names;
+    }
 
-/** The common name or, only if the subject has none, the alternative names of these types. */
-private static List<String> names(X509Certificate certificate, int... types) throws CertificateParsingException {
-if (!commonNames(certificate).isEmpty()) { return Stream.ofNullable(commonName(certificate)).toList(); }
-List<String> names = new ArrayList<>();
-for (int type : types) { names.addAll(alternatives(certificate, type)); }
-return names;
-}
+    /** The common name or, only if the subject has none, the alternative names of these types. */
+    private static List<String> names(X509Certificate certificate, int... types) throws CertificateParsingException {
+        if (!commonNames(certificate).isEmpty()) {
+            return Stream.ofNullable(commonName(certificate)).toList();
+        }
+        List<String> names = new ArrayList<>();
+        for (int type : types) {
+            names.addAll(alternatives(certificate, type));
+        }
+        return names;
+    }
 
-/** The user that a client's certificate names; null unless it names exactly one. */
-static @Nullable String userName(X509Certificate certificate) {
-try { List<String> names = names(certificate, DNS_NAME, EMAIL_ADDRESS);
-return names.size() == 1 ? names.get(0) : null;
-} catch (CertificateParsingException e) { return null; }
-}
+    /** The user that a client's certificate names; null unless it names exactly one. */
+    static @Nullable String userName(X509Certificate certificate) {
+        try {
+            List<String> names = names(certificate, DNS_NAME, EMAIL_ADDRESS);
+            return names.size() == 1 ? names.get(0) : null;
+        } catch (CertificateParsingException e) {
+            return null;
+        }
+    }
 
-/** Whether it has a member's name and may be used by a server. */
-static boolean isMember(X509Certificate certificate, List<String> memberNames) {
-try { return allowsServer(certificate) && names(certificate, DNS_NAME, IP_ADDRESS).stream().anyMatch(name -> memberNames.stream().anyMatch(pattern -> matches(pattern, name)));
-} catch (CertificateParsingException e) { return false; }
-}
+    /** Whether it has a member's name and may be used by a server. */
+    static boolean isMember(X509Certificate certificate, List<String> memberNames) {
+        try {
+            return allowsServer(certificate)
+                    && names(certificate, DNS_NAME, IP_ADDRESS).stream()
+                            .anyMatch(name -> memberNames.stream().anyMatch(pattern -> matches(pattern, name)));
+        } catch (CertificateParsingException e) {
+            return false;
+        }
+    }
 
-static boolean allowsServer(X509Certificate certificate) throws CertificateParsingException {
-List<String> usages = certificate.getExtendedKeyUsage();
-boolean[] keyUsage = certificate.getKeyUsage();
-boolean maySign = keyUsage == null || keyUsage[0];
-return maySign && (usages == null || usages.contains(SERVER_AUTHENTICATION));
-}
+    static boolean allowsServer(X509Certificate certificate) throws CertificateParsingException {
+        List<String> usages = certificate.getExtendedKeyUsage();
+        boolean[] keyUsage = certificate.getKeyUsage();
+        boolean maySign = keyUsage == null || keyUsage[0];
+        return maySign && (usages == null || usages.contains(SERVER_AUTHENTICATION));
+    }
 
-/** Whether a client that connects to this host accepts the certificate's names. */
+    /** Whether a client that connects to this host accepts the certificate's names. */
     static boolean covers(X509Certificate certificate, String host) throws CertificateParsingException {
         byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
         if (address != null) {

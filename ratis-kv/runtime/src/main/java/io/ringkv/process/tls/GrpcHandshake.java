@@ -1,7 +1,5 @@
 package io.ringkv.process.tls;
 
-import java.util.function.Function;
-import io.netty.buffer.Unpooled;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerTransportFilter;
@@ -11,6 +9,7 @@ import io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -20,17 +19,17 @@ import io.ringkv.raft.RaftTls;
 import io.ringkv.rpc.support.FailureStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import javax.net.ssl.SSLSession;
 
 /** Begins each connection of a gRPC port with TLS or plaintext, depending on its first byte. */
 final class GrpcHandshake implements ProtocolNegotiator {
     /** An ALPN protocol that is never selected. A member offers it to ask for the member certificate; it proves nothing. */
-static final String MEMBER_PROTOCOL = "ringkv-member/1";
+    static final String MEMBER_PROTOCOL = "ringkv-member/1";
 
-private static final int RECORD_HEADER_BYTES = 5;
-private static final int RECORD_BYTES_MAX = 16 << 10;
-private static final long TIMEOUT_SECONDS = 20;
+    private static final int RECORD_HEADER_BYTES = 5;
+    private static final int RECORD_BYTES_MAX = 16 << 10;
+    private static final long TIMEOUT_SECONDS = 20;
     private static final long LINGER_SECONDS = 2;
     private static final int SETTINGS = 4;
     private static final int GOAWAY = 7;
@@ -40,7 +39,7 @@ private static final long TIMEOUT_SECONDS = 20;
     private final ProcessTls tls;
 
     /** @param contexts by whether the peer says that it is a member */
-GrpcHandshake(Function<Boolean, SslContext> contexts, ProcessTls tls) {
+    GrpcHandshake(Function<Boolean, SslContext> contexts, ProcessTls tls) {
         this.contexts = contexts;
         this.tls = tls;
     }
@@ -64,35 +63,40 @@ GrpcHandshake(Function<Boolean, SslContext> contexts, ProcessTls tls) {
     public ChannelHandler newHandler(GrpcHttp2ConnectionHandler grpc) {
         return new ChannelInboundHandlerAdapter() {
             private boolean refused;
-private final ByteBuf bytes = Unpooled.buffer();
+            private final ByteBuf bytes = Unpooled.buffer();
 
             @Override
             public void channelRead(ChannelHandlerContext context, Object message) {
                 ByteBuf received = (ByteBuf) message;
-bytes.writeBytes(received, refused ? 0 : received.readableBytes());
-received.release();
-boolean isTls = bytes.getByte(0) == RaftTls.HANDSHAKE_RECORD;
-if (refused || (isTls && !hasFirstRecord(bytes))) { return; }
-if (isTls || tls.acceptsPlaintext()) {
+                bytes.writeBytes(received, refused ? 0 : received.readableBytes());
+                received.release();
+                boolean isTls = bytes.getByte(0) == RaftTls.HANDSHAKE_RECORD;
+                if (refused || (isTls && !hasFirstRecord(bytes))) {
+                    return;
+                }
+                if (isTls || tls.acceptsPlaintext()) {
                     ProtocolNegotiator chosen = isTls
-                            ? InternalProtocolNegotiators.serverTls(contexts.apply(bytes.toString(StandardCharsets.ISO_8859_1).contains(MEMBER_PROTOCOL)))
+                            ? InternalProtocolNegotiators.serverTls(contexts.apply(
+                                    bytes.toString(StandardCharsets.ISO_8859_1).contains(MEMBER_PROTOCOL)))
                             : InternalProtocolNegotiators.serverPlaintext();
                     context.pipeline().replace(this, null, chosen.newHandler(grpc));
                     context.pipeline().fireUserEventTriggered(InternalProtocolNegotiationEvent.getDefault());
                     context.pipeline().fireChannelRead(bytes);
                     return;
                 }
-                refused = true; refuse(context);
+                refused = true;
+                refuse(context);
             }
         };
     }
 
     private static boolean hasFirstRecord(ByteBuf bytes) {
-int content = bytes.readableBytes() - RECORD_HEADER_BYTES;
-return content >= 0 && content >= Math.min(RECORD_BYTES_MAX, bytes.getUnsignedShort(RECORD_HEADER_BYTES - Short.BYTES));
-}
+        int content = bytes.readableBytes() - RECORD_HEADER_BYTES;
+        return content >= 0
+                && content >= Math.min(RECORD_BYTES_MAX, bytes.getUnsignedShort(RECORD_HEADER_BYTES - Short.BYTES));
+    }
 
-/** Says why in HTTP/2. Closing at once, with unread input, would reset the connection and destroy that reply. */
+    /** Says why in HTTP/2. Closing at once, with unread input, would reset the connection and destroy that reply. */
     private static void refuse(ChannelHandlerContext context) {
         byte[] reason = FailureStatus.TLS_REQUIRED.getBytes(StandardCharsets.US_ASCII);
         ByteBuf frames = context.alloc().buffer();

@@ -1,10 +1,10 @@
 package io.ringkv.process.tls;
 
-import java.nio.file.Path;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.rpc.tls.OwnCertificate;
 import io.ringkv.rpc.tls.PemFile;
 import io.ringkv.rpc.tls.TlsMaterial;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -48,7 +48,7 @@ final class MemberCertificate {
                     "has a certificate for " + own.getSubjectX500Principal() + ", but tls.member-names is "
                             + config.memberNames(),
                     "Set tls.member-names to the common names (CN) of all servers' and managers' certificates,"
-+ " or to the alternative names of those that have none");
+                            + " or to the alternative names of those that have none");
         }
         Stream.of(material.trust().getAcceptedIssuers())
                 .filter(authority -> chain.stream().anyMatch(each -> isSignedBy(each, authority)))
@@ -65,21 +65,36 @@ final class MemberCertificate {
     }
 
     /** Checks the certificate that clients see, whose CA this process need not know, and returns when it expires. */
-static Instant checkPublic(OwnCertificate shown, Path file, @Nullable String host) {
-X509Certificate own = shown.chain().get(0);
-try {
-if (!CertificateNames.allowsServer(own)) { throw PemFile.invalid(file, "has a certificate that a server may not use", "Issue one that allows serverAuth and digitalSignature"); }
-checkHost(file, own, host);
-} catch (CertificateException e) { throw TlsMaterial.unusable(e); }
-return shown.chain().stream().map(MemberCertificate::expiry).min(Comparator.naturalOrder()).orElseThrow();
-}
+    static Instant checkPublic(OwnCertificate shown, Path file, @Nullable String host) {
+        X509Certificate own = shown.chain().get(0);
+        try {
+            if (!CertificateNames.allowsServer(own)) {
+                throw PemFile.invalid(
+                        file,
+                        "has a certificate that a server may not use",
+                        "Issue one that allows serverAuth and digitalSignature");
+            }
+            checkHost(file, own, host);
+        } catch (CertificateException e) {
+            throw TlsMaterial.unusable(e);
+        }
+        return shown.chain().stream()
+                .map(MemberCertificate::expiry)
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+    }
 
-private static void checkHost(Path file, X509Certificate own, @Nullable String host) throws CertificateException {
-if (host != null && !CertificateNames.covers(own, host)) {
-throw PemFile.invalid(file, "has a certificate whose subject alternative names lack " + host + ", the host to which clients connect", "Issue a certificate for that host, or set advertise-host to one of its names");
-}}
+    private static void checkHost(Path file, X509Certificate own, @Nullable String host) throws CertificateException {
+        if (host != null && !CertificateNames.covers(own, host)) {
+            throw PemFile.invalid(
+                    file,
+                    "has a certificate whose subject alternative names lack " + host
+                            + ", the host to which clients connect",
+                    "Issue a certificate for that host, or set advertise-host to one of its names");
+        }
+    }
 
-private static Instant expiry(X509Certificate certificate) {
+    private static Instant expiry(X509Certificate certificate) {
         return certificate.getNotAfter().toInstant();
     }
 

@@ -1,19 +1,10 @@
 package io.ringkv.process.tls;
 
-import java.nio.file.Path;
-import java.util.List;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.function.Function;
-import java.util.stream.Stream;
-import javax.net.ssl.X509ExtendedTrustManager;
-import io.netty.handler.ssl.OpenSslContext;
-import io.ringkv.rpc.tls.PemFile;
-import io.ringkv.rpc.tls.OwnCertificate;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSsl;
+import io.netty.handler.ssl.OpenSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.ringkv.common.concurrent.Threads;
 import io.ringkv.common.error.RingKvException;
@@ -22,18 +13,27 @@ import io.ringkv.process.ProcessSettings;
 import io.ringkv.raft.RaftTls;
 import io.ringkv.rpc.TlsStatus;
 import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.tls.OwnCertificate;
+import io.ringkv.rpc.tls.PemFile;
 import io.ringkv.rpc.tls.RenewedContext;
 import io.ringkv.rpc.tls.TlsFiles;
 import io.ringkv.rpc.tls.TlsMaterial;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.X509ExtendedTrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +63,8 @@ public final class ProcessTls implements AutoCloseable {
             SslContext clientPort,
             SslContext gatewayPorts,
             RaftTls.Contexts raft,
-            X509ExtendedTrustManager memberAuthorities, Instant expiry) {}
+            X509ExtendedTrustManager memberAuthorities,
+            Instant expiry) {}
 
     private ProcessTls(TlsConfig config, @Nullable String advertiseHost, boolean isExposed) {
         this.config = config;
@@ -109,27 +110,36 @@ public final class ProcessTls implements AutoCloseable {
     }
 
     private Contexts prepare(Function<Path, PemFile> content, @Nullable String host) {
-List<X509Certificate> authorities = new ArrayList<>(content.apply(config.memberCaFile()).certificates());
-TlsMaterial material = new TlsMaterial(certificate(content, config.certificateFile(), config.keyFile()), TlsMaterial.trusting(authorities));
-Instant expiry = MemberCertificate.check(material, config, host);
-OwnCertificate shown = material.own();
-if (config.hasPublicCertificate()) {
-shown = certificate(content, config.publicCertificateFile(), config.publicKeyFile());
-expiry = Collections.min(List.of(expiry, MemberCertificate.checkPublic(shown, config.publicCertificateFile(), host)));
-}
-authorities.addAll(content.apply(config.caFile()).certificates());
+        List<X509Certificate> authorities =
+                new ArrayList<>(content.apply(config.memberCaFile()).certificates());
+        TlsMaterial material = new TlsMaterial(
+                certificate(content, config.certificateFile(), config.keyFile()), TlsMaterial.trusting(authorities));
+        Instant expiry = MemberCertificate.check(material, config, host);
+        OwnCertificate shown = material.own();
+        if (config.hasPublicCertificate()) {
+            shown = certificate(content, config.publicCertificateFile(), config.publicKeyFile());
+            expiry = Collections.min(
+                    List.of(expiry, MemberCertificate.checkPublic(shown, config.publicCertificateFile(), host)));
+        }
+        authorities.addAll(content.apply(config.caFile()).certificates());
         TlsMaterial members =
                 new TlsMaterial(material.own(), new PeerTrust(material.trust(), config.memberNames(), this::refused));
-        TlsMaterial clients = new TlsMaterial(shown, new PeerTrust(TlsMaterial.trusting(authorities), null, this::refused));
+        TlsMaterial clients =
+                new TlsMaterial(shown, new PeerTrust(TlsMaterial.trusting(authorities), null, this::refused));
         ClientAuth clientAuth = config.requiresClientCertificate() ? ClientAuth.REQUIRE : ClientAuth.OPTIONAL;
         return new Contexts(
                 members.clientContext(List.of("h2", GrpcHandshake.MEMBER_PROTOCOL)),
                 members.serverContext(ClientAuth.REQUIRE, true),
                 clients.serverContext(clientAuth, true),
                 clients.serverContext(clientAuth, false),
-                new RaftTls.Contexts(members), material.trust(), expiry); }
+                new RaftTls.Contexts(members),
+                material.trust(),
+                expiry);
+    }
 
-private static OwnCertificate certificate(Function<Path, PemFile> content, Path certificate, Path key) { return OwnCertificate.of(certificate, content.apply(certificate), content.apply(key)); }
+    private static OwnCertificate certificate(Function<Path, PemFile> content, Path certificate, Path key) {
+        return OwnCertificate.of(certificate, content.apply(certificate), content.apply(key));
+    }
 
     private void refused(X509Certificate certificate, CertificateException reason) {
         if (mayLogRefusal.getAndSet(false)) {
@@ -156,7 +166,12 @@ private static OwnCertificate certificate(Function<Path, PemFile> content, Path 
     /** Secures a gRPC port for clients. */
     public void secureClientPort(NettyServerBuilder server) {
         if (files != null) {
-            new GrpcHandshake(fromMember -> fromMember && config.hasPublicCertificate() ? contexts().peerPort : contexts().clientPort, this).applyTo(server);
+            new GrpcHandshake(
+                            fromMember -> fromMember && config.hasPublicCertificate()
+                                    ? contexts().peerPort
+                                    : contexts().clientPort,
+                            this)
+                    .applyTo(server);
         }
     }
 
@@ -194,25 +209,29 @@ private static OwnCertificate certificate(Function<Path, PemFile> content, Path 
     /** Attaches the peer's identity to a session whose handshake has succeeded. */
     void identify(SSLSession session) {
         try {
-            X509Certificate[] chain = Stream.of(session.getPeerCertificates()).map(X509Certificate.class::cast).toArray(X509Certificate[]::new);
-new PeerIdentity(true, isMember(chain), CertificateNames.userName(chain[0]))
-                    .attachTo(session);
+            X509Certificate[] chain = Stream.of(session.getPeerCertificates())
+                    .map(X509Certificate.class::cast)
+                    .toArray(X509Certificate[]::new);
+            new PeerIdentity(true, isMember(chain), CertificateNames.userName(chain[0])).attachTo(session);
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             new PeerIdentity(true, false, null).attachTo(session);
         }
     }
 
     private boolean isMember(X509Certificate[] chain) {
-boolean hasName = CertificateNames.isMember(chain[0], config.memberNames());
-try {
-if (hasName && !config.memberCaFile().equals(config.caFile())) {
-// The handshake of a client port accepts the CAs of clients too.
-contexts().memberAuthorities.checkClientTrusted(chain, "UNKNOWN"); }
-return hasName;
-} catch (CertificateException e) { return false; }
-}
+        boolean hasName = CertificateNames.isMember(chain[0], config.memberNames());
+        try {
+            if (hasName && !config.memberCaFile().equals(config.caFile())) {
+                // The handshake of a client port accepts the CAs of clients too.
+                contexts().memberAuthorities.checkClientTrusted(chain, "UNKNOWN");
+            }
+            return hasName;
+        } catch (CertificateException e) {
+            return false;
+        }
+    }
 
-/** What {@code ringkv doctor} checks. */
+    /** What {@code ringkv doctor} checks. */
     public TlsStatus status() {
         TlsStatus.Builder status =
                 TlsStatus.newBuilder().setMode(config.mode().text()).setExposed(isExposed);

@@ -25,7 +25,10 @@ public record TlsConfig(
         Path certificateFile,
         Path keyFile,
         List<String> memberNames,
-        boolean requiresClientCertificate, Path memberCaFile, Path publicCertificateFile, Path publicKeyFile) {
+        boolean requiresClientCertificate,
+        Path memberCaFile,
+        Path publicCertificateFile,
+        Path publicKeyFile) {
 
     /** The common name of the member certificates of {@code ringkv tls}. */
     public static final String MEMBER_NAME = "ringkv-member";
@@ -45,9 +48,18 @@ public record TlsConfig(
             SettingTypes.text(),
             "",
             "PEM file with the CAs that sign the certificates of clients and, without tls.member-ca-file, of members.");
-private static final Setting<String> MEMBER_CA_FILE = Setting.of("tls.member-ca-file", SettingTypes.text(), "", "PEM file with the only CAs that may sign the certificates of members. The default is tls.ca-file.");
-private static final Setting<String> PUBLIC_CERTIFICATE_FILE = Setting.of("tls.public-cert-file", SettingTypes.text(), "", "PEM file with the certificate that clients see instead of tls.cert-file. It needs only serverAuth.");
-private static final Setting<String> PUBLIC_KEY_FILE = Setting.of("tls.public-key-file", SettingTypes.text(), "", "PEM file with the private key of tls.public-cert-file.");
+    private static final Setting<String> MEMBER_CA_FILE = Setting.of(
+            "tls.member-ca-file",
+            SettingTypes.text(),
+            "",
+            "PEM file with the only CAs that may sign the certificates of members. The default is tls.ca-file.");
+    private static final Setting<String> PUBLIC_CERTIFICATE_FILE = Setting.of(
+            "tls.public-cert-file",
+            SettingTypes.text(),
+            "",
+            "PEM file with the certificate that clients see instead of tls.cert-file. It needs only serverAuth.");
+    private static final Setting<String> PUBLIC_KEY_FILE = Setting.of(
+            "tls.public-key-file", SettingTypes.text(), "", "PEM file with the private key of tls.public-cert-file.");
 
     private static final Setting<String> MODE = Setting.of(
             "tls.mode",
@@ -63,7 +75,7 @@ private static final Setting<String> PUBLIC_KEY_FILE = Setting.of("tls.public-ke
             List.of(MEMBER_NAME),
             "Common names (CN) of the certificates of servers and managers, such as kv1.example.com or"
                     + " *.kv.example.com. Whoever has a server certificate with such a name has full access."
-+ " A certificate without a common name is matched by its subject alternative names.");
+                    + " A certificate without a common name is matched by its subject alternative names.");
 
     private static final Setting<String> CLIENT_CERTIFICATE = Setting.of(
             "tls.client-cert",
@@ -72,8 +84,16 @@ private static final Setting<String> PUBLIC_KEY_FILE = Setting.of("tls.public-ke
             "Whether clients that use TLS must present a certificate. One that is presented must always be valid.");
 
     /** All TLS settings. */
-    public static final Settings SETTINGS =
-            Settings.of(CERTIFICATE_FILE, KEY_FILE, CA_FILE, MEMBER_CA_FILE, PUBLIC_CERTIFICATE_FILE, PUBLIC_KEY_FILE, MODE, MEMBER_NAMES, CLIENT_CERTIFICATE);
+    public static final Settings SETTINGS = Settings.of(
+            CERTIFICATE_FILE,
+            KEY_FILE,
+            CA_FILE,
+            MEMBER_CA_FILE,
+            PUBLIC_CERTIFICATE_FILE,
+            PUBLIC_KEY_FILE,
+            MODE,
+            MEMBER_NAMES,
+            CLIENT_CERTIFICATE);
 
     /** Plaintext. */
     public static final TlsConfig OFF =
@@ -84,13 +104,33 @@ private static final Setting<String> PUBLIC_KEY_FILE = Setting.of("tls.public-ke
         memberNames = List.copyOf(memberNames);
     }
 
-/** One CA file and one certificate for both members and clients. */
-public TlsConfig(TlsMode mode, Path caFile, Path certificateFile, Path keyFile, List<String> memberNames, boolean requiresClientCertificate) {
-this(mode, caFile, certificateFile, keyFile, memberNames, requiresClientCertificate, caFile, certificateFile, keyFile); }
+    /** One CA file and one certificate for both members and clients. */
+    public TlsConfig(
+            TlsMode mode,
+            Path caFile,
+            Path certificateFile,
+            Path keyFile,
+            List<String> memberNames,
+            boolean requiresClientCertificate) {
+        this(
+                mode,
+                caFile,
+                certificateFile,
+                keyFile,
+                memberNames,
+                requiresClientCertificate,
+                caFile,
+                certificateFile,
+                keyFile);
+    }
 
-List<Path> files() { return List.of(caFile, certificateFile, keyFile, memberCaFile, publicCertificateFile, publicKeyFile); }
+    List<Path> files() {
+        return List.of(caFile, certificateFile, keyFile, memberCaFile, publicCertificateFile, publicKeyFile);
+    }
 
-boolean hasPublicCertificate() { return !publicCertificateFile.equals(certificateFile); }
+    boolean hasPublicCertificate() {
+        return !publicCertificateFile.equals(certificateFile);
+    }
 
     /**
      * Reads the values from a configuration that includes {@link #SETTINGS}.
@@ -100,7 +140,11 @@ boolean hasPublicCertificate() { return !publicCertificateFile.equals(certificat
     public static TlsConfig of(Config config) {
         boolean required = config.get(CLIENT_CERTIFICATE).equals("required");
         String publicFiles = config.get(PUBLIC_CERTIFICATE_FILE) + config.get(PUBLIC_KEY_FILE);
-String files = config.get(CERTIFICATE_FILE) + config.get(KEY_FILE) + config.get(CA_FILE) + config.get(MEMBER_CA_FILE) + publicFiles;
+        String files = config.get(CERTIFICATE_FILE)
+                + config.get(KEY_FILE)
+                + config.get(CA_FILE)
+                + config.get(MEMBER_CA_FILE)
+                + publicFiles;
         TlsMode automatic = files.isEmpty() && !required ? TlsMode.OFF : TlsMode.REQUIRE;
         TlsMode mode = config.get(MODE).equals("auto")
                 ? automatic
@@ -113,7 +157,10 @@ String files = config.get(CERTIFICATE_FILE) + config.get(KEY_FILE) + config.get(
                         file(config, CERTIFICATE_FILE),
                         file(config, KEY_FILE),
                         config.get(MEMBER_NAMES),
-                        required, file(config, config.get(MEMBER_CA_FILE).isEmpty() ? CA_FILE : MEMBER_CA_FILE), file(config, publicFiles.isEmpty() ? CERTIFICATE_FILE : PUBLIC_CERTIFICATE_FILE), file(config, publicFiles.isEmpty() ? KEY_FILE : PUBLIC_KEY_FILE));
+                        required,
+                        file(config, config.get(MEMBER_CA_FILE).isEmpty() ? CA_FILE : MEMBER_CA_FILE),
+                        file(config, publicFiles.isEmpty() ? CERTIFICATE_FILE : PUBLIC_CERTIFICATE_FILE),
+                        file(config, publicFiles.isEmpty() ? KEY_FILE : PUBLIC_KEY_FILE));
     }
 
     private static Path file(Config config, Setting<String> setting) {

@@ -1,19 +1,19 @@
 package io.ringkv.process.tls;
 
-import java.security.PrivateKey;
 import io.ringkv.rpc.tls.PemFile;
-import org.bouncycastle.asn1.x500.RDN;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.PrivateKey;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.x500.RDN;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -34,9 +34,11 @@ import org.jspecify.annotations.Nullable;
 record Issued(X500Name name, KeyPair keys, String chain, boolean isRoot) {
 
     static Issued root(String name) throws Exception {
-        return root(name, "EC"); }
+        return root(name, "EC");
+    }
 
-static Issued root(String name, String algorithm) throws Exception { return make(null, "CN=" + name, algorithm, true, 100);
+    static Issued root(String name, String algorithm) throws Exception {
+        return make(null, "CN=" + name, algorithm, true, 100);
     }
 
     Issued intermediate(int days) throws Exception {
@@ -62,13 +64,15 @@ static Issued root(String name, String algorithm) throws Exception { return make
                         name,
                         keys.getPublic())
                 .addExtension(Extension.basicConstraints, true, new BasicConstraints(isCa))
-                .addExtension(
-                        Extension.subjectAlternativeName, subject.isEmpty(), new GeneralNames(new GeneralName[] {new GeneralName(GeneralName.iPAddress, "127.0.0.1"), new GeneralName(GeneralName.dNSName, "alt.kv.example.com")}));
+                .addExtension(Extension.subjectAlternativeName, subject.isEmpty(), new GeneralNames(new GeneralName[] {
+                    new GeneralName(GeneralName.iPAddress, "127.0.0.1"),
+                    new GeneralName(GeneralName.dNSName, "alt.kv.example.com")
+                }));
         if (purposes.length > 0) {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes));
         }
         PrivateKey signer = (issuer == null ? keys : issuer.keys).getPrivate();
-byte[] signed = builder.build(new JcaContentSignerBuilder(PemFile.signatureAlgorithm(signer)).build(signer))
+        byte[] signed = builder.build(new JcaContentSignerBuilder(PemFile.signatureAlgorithm(signer)).build(signer))
                 .getEncoded();
         String rest = issuer == null || issuer.isRoot ? "" : issuer.chain;
         return new Issued(name, keys, pem("CERTIFICATE", signed) + rest, issuer == null);

@@ -90,41 +90,55 @@ final class ProcessTlsTest {
         assertThat(ask(port, open(TlsMode.REQUIRE, false).outgoing(loops))).isEqualTo("TLS_HANDSHAKE_FAILED");
     }
 
-    @Test void aCertificateWithoutACommonNameIsKnownByItsAlternativeName() throws Exception {
-ProcessTls tls = open(TlsMode.REQUIRE, false);
+    @Test
+    void aCertificateWithoutACommonNameIsKnownByItsAlternativeName() throws Exception {
+        ProcessTls tls = open(TlsMode.REQUIRE, false);
 
-assertThat(ask(listen(tls, true), as(issuer.issue("", "EC", 50)))).isEqualTo(peer(true, "alt.kv.example.com"));
-assertThat(ask(listen(tls, false), as(issuer.issue("", "EC", 50, KeyPurposeId.id_kp_clientAuth)))).isEqualTo(peer(false, "alt.kv.example.com"));
-}
+        assertThat(ask(listen(tls, true), as(issuer.issue("", "EC", 50)))).isEqualTo(peer(true, "alt.kv.example.com"));
+        assertThat(ask(listen(tls, false), as(issuer.issue("", "EC", 50, KeyPurposeId.id_kp_clientAuth))))
+                .isEqualTo(peer(false, "alt.kv.example.com"));
+    }
 
-@Test void membersWithEd25519AndRsaKeysTalkToEachOther() throws Exception {
-Issued edwards = Issued.root("Edwards", "Ed25519");
-Files.writeString(ca, root.chain() + edwards.chain());
-Path own = edwards.issue("CN=s2.kv.example.com", "Ed25519", 50).writeTo(directory.resolve("own"));
-ProcessTls tls = closing.add(ProcessTls.open(new TlsConfig(TlsMode.REQUIRE, ca, own, own, List.of("*.kv.example.com"), false), HOST, HOST));
-ProcessTls rsa = open(TlsMode.REQUIRE, false);
+    @Test
+    void membersWithEd25519AndRsaKeysTalkToEachOther() throws Exception {
+        Issued edwards = Issued.root("Edwards", "Ed25519");
+        Files.writeString(ca, root.chain() + edwards.chain());
+        Path own = edwards.issue("CN=s2.kv.example.com", "Ed25519", 50).writeTo(directory.resolve("own"));
+        ProcessTls tls = closing.add(ProcessTls.open(
+                new TlsConfig(TlsMode.REQUIRE, ca, own, own, List.of("*.kv.example.com"), false), HOST, HOST));
+        ProcessTls rsa = open(TlsMode.REQUIRE, false);
 
-assertThat(ask(listen(rsa, true), tls.outgoing(loops))).isEqualTo(peer(true, "s2.kv.example.com"));
-assertThat(ask(listen(tls, true), rsa.outgoing(loops))).isEqualTo(peer(true, "s1.kv.example.com"));
-assertThat(ask(listen(tls, false), as(null))).isEqualTo(peer(false, null));
-}
+        assertThat(ask(listen(rsa, true), tls.outgoing(loops))).isEqualTo(peer(true, "s2.kv.example.com"));
+        assertThat(ask(listen(tls, true), rsa.outgoing(loops))).isEqualTo(peer(true, "s1.kv.example.com"));
+        assertThat(ask(listen(tls, false), as(null))).isEqualTo(peer(false, null));
+    }
 
-@Test void clientsSeeThePublicCertificateAndTheirCaCannotIssueAMember() throws Exception {
-Issued internal = Issued.root("Members");
-Path memberCa = Files.writeString(directory.resolve("members"), internal.chain());
-Path own = internal.intermediate(60).issue("CN=s2.kv.example.com", "EC", 50).writeTo(directory.resolve("own"));
-Path shown = issuer.issue("CN=www", "EC", 50, KeyPurposeId.id_kp_serverAuth).writeTo(directory.resolve("www"));
-ProcessTls tls = closing.add(ProcessTls.open(new TlsConfig(TlsMode.REQUIRE, ca, own, own, List.of("*.kv.example.com"), false, memberCa, shown, shown), HOST, HOST));
-int port = listen(tls, false);
+    @Test
+    void clientsSeeThePublicCertificateAndTheirCaCannotIssueAMember() throws Exception {
+        Issued internal = Issued.root("Members");
+        Path memberCa = Files.writeString(directory.resolve("members"), internal.chain());
+        Path own = internal.intermediate(60)
+                .issue("CN=s2.kv.example.com", "EC", 50)
+                .writeTo(directory.resolve("own"));
+        Path shown =
+                issuer.issue("CN=www", "EC", 50, KeyPurposeId.id_kp_serverAuth).writeTo(directory.resolve("www"));
+        ProcessTls tls = closing.add(ProcessTls.open(
+                new TlsConfig(
+                        TlsMode.REQUIRE, ca, own, own, List.of("*.kv.example.com"), false, memberCa, shown, shown),
+                HOST,
+                HOST));
+        int port = listen(tls, false);
 
-assertThat(ask(port, as(member))).isEqualTo(peer(false, "s1.kv.example.com"));
-for (int connection = 0; connection < 2; connection++) { assertThat(ask(port, tls.outgoing(loops))).isEqualTo(peer(true, "s2.kv.example.com")); }
-Path impostor = member.writeTo(directory.resolve("impostor"));
-var files = new TlsFiles<>(memberCa, impostor, impostor, TlsMaterial::clientContext);
-assertThat(ask(listen(tls, true), loops.withTls(files.current()))).matches(REFUSED);
-}
+        assertThat(ask(port, as(member))).isEqualTo(peer(false, "s1.kv.example.com"));
+        for (int connection = 0; connection < 2; connection++) {
+            assertThat(ask(port, tls.outgoing(loops))).isEqualTo(peer(true, "s2.kv.example.com"));
+        }
+        Path impostor = member.writeTo(directory.resolve("impostor"));
+        var files = new TlsFiles<>(memberCa, impostor, impostor, TlsMaterial::clientContext);
+        assertThat(ask(listen(tls, true), loops.withTls(files.current()))).matches(REFUSED);
+    }
 
-@Test
+    @Test
     void aSettingRequiresACertificateOfClients() throws Exception {
         int port = listen(open(TlsMode.REQUIRE, true), false);
 

@@ -184,6 +184,10 @@ public final class ReplicaEngines implements ShardEngines {
             while (cursor.next() && cursor.key()[0] <= InternalKey.META) {
                 state.cache(cursor.key(), cursor.record(), true);
             }
+            cursor = store.cursor(new byte[] {InternalKey.LEASE});
+            while (cursor.next() && cursor.key()[0] == InternalKey.LEASE) {
+                state.cache(cursor.key(), cursor.record(), true);
+            }
         } catch (RuntimeException | AssertionError | InternalError e) {
             store.discard();
             throw new IOException("The store cannot be read: " + e.getMessage(), e);

@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.TableUsage;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -74,5 +75,10 @@ public interface ShardReader {
     /** A reader of the same state that does not wait for transactions. */
     default ShardReader ignoringLocks() {
         return this;
+    }
+
+    /** What each user has in the shard's tables. Never waits. */
+    default TableUsage usage() {
+        return new TableUsage();
     }
 }

@@ -8,6 +8,7 @@ import io.ringkv.server.shard.DataRecord;
 import io.ringkv.server.shard.InternalKey;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.TableUsage;
 import io.ringkv.server.shard.txn.TransactionTable;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
@@ -163,6 +164,11 @@ final class StateReader implements ShardReader {
     @Override
     public @Nullable ClientId sessionOwner(long session) {
         return open().counts().sessionOwners().get(session);
+    }
+
+    @Override
+    public TableUsage usage() {
+        return open().counts().usage();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.ShardSummary;
+import io.ringkv.server.shard.TableUsage;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.buffer.MergedCursor;
 import java.util.Iterator;
@@ -42,6 +43,7 @@ record StateView(
      * @param sessions number of sessions
      * @param sessionBytes what they count for
      * @param sessionOwners a live view, which may be ahead of this state
+     * @param usage a live view too
      * @param contents digest of records and sessions
      * @param summary transactions, history and expiry
      */
@@ -51,6 +53,7 @@ record StateView(
             int sessions,
             long sessionBytes,
             Map<Long, ClientId> sessionOwners,
+            TableUsage usage,
             Digest contents,
             ShardSummary summary) {
         static Counts of(ShardState state) {
@@ -60,6 +63,7 @@ record StateView(
                     state.sessions().size(),
                     state.sessions().bytes(),
                     state.sessions().owners(),
+                    state.sessions().usage(),
                     state.contentsDigest(),
                     state.summary());
         }

@@ -49,6 +49,9 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     /** Three heartbeats of a client. */
     private static final int DEAD_AFTER_MILLIS = 900;
 
+    /** Closing a stream that is in use would leave its writes in doubt instead of refusing them. */
+    private static final int DELETED_USER_TICKS = 20;
+
     private final ServerCall<byte[], WireBuffer> call;
     private final EventExecutor loop;
     private final RequestDispatcher dispatcher;
@@ -64,6 +67,8 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private final AtomicLong unansweredBytes = new AtomicLong();
     private final Queue<Runnable> waitingForRoom = new ConcurrentLinkedQueue<>();
     private volatile boolean open = true;
+    private boolean countsForUser;
+    private int idleTicksOfDeletedUser;
     private volatile Object client = this;
     private final AtomicLong silentMillis = new AtomicLong();
 
@@ -200,7 +205,10 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
 
     /** Called once per heartbeat interval. */
     void tick(StreamTimeouts timeouts) {
-        runOnLoop(() -> tickNow(timeouts));
+        runOnLoop(() -> {
+            checkShare();
+            tickNow(timeouts);
+        });
     }
 
     long arrivingBytes() {
@@ -266,9 +274,26 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
             return;
         }
         for (RequestHeader request : requests) {
+            idleTicksOfDeletedUser = 0;
             request.lease = lease;
             ownership.attribute(request);
             dispatcher.handle(request, this);
+        }
+    }
+
+    /** Ends a stream beyond its user's share, and an idle one whose user was deleted. Runs on ticks, because signing in takes time. */
+    private void checkShare() {
+        if (!open || caller == null) {
+            return;
+        }
+        if (!countsForUser && caller.isSignedInUser()) {
+            Refusal refusal = streams.assign(caller.tag());
+            countsForUser = refusal == null;
+            if (refusal != null) {
+                failNow(refusal);
+            }
+        } else if (countsForUser && !caller.userExists() && ++idleTicksOfDeletedUser > DELETED_USER_TICKS) {
+            failNow(Refusal.of(ErrorCode.CONNECTION_LOST, "The user of this stream was deleted"));
         }
     }
 
@@ -414,6 +439,9 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
             open = false;
             out.close();
             streams.remove(this);
+            if (countsForUser && caller != null) {
+                streams.release(caller.tag());
+            }
         }
         runWaiting();
     }

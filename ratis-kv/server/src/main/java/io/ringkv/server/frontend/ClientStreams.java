@@ -1,11 +1,15 @@
 package io.ringkv.server.frontend;
 
+import io.ringkv.auth.rules.UserCounts;
+import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.time.NanoClock;
+import io.ringkv.file.ConnectionBudget;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,6 +28,7 @@ final class ClientStreams {
     private final Set<ClientStream> open = ConcurrentHashMap.newKeySet();
     private final AtomicInteger count = new AtomicInteger();
     private final Set<UnaryCall> arriving = ConcurrentHashMap.newKeySet();
+    private final UserCounts byUser = new UserCounts();
     private final UnreadReplyBudget unreadReplies;
 
     /**
@@ -69,6 +74,29 @@ final class ClientStreams {
     /** Counts a call in until its request is here; false when there are as many as allowed. */
     boolean admit(UnaryCall call) {
         return arriving.size() < settings.streamsMax() && arriving.add(call);
+    }
+
+    /** Counts an admitted stream for the user who has signed in on it, or says why not. */
+    @Nullable
+    Refusal assign(int user) {
+        long own = byUser.of(user);
+        if (UserShare.isUsedUp(own, count.get() - 1, capacity())) {
+            return Refusal.busy(
+                    ErrorCode.TOO_MANY_CONNECTIONS,
+                    UserShare.describe(own, capacity(), "streams of the server"),
+                    settings.retryAfterMillis());
+        }
+        byUser.add(user, 1);
+        return null;
+    }
+
+    void release(int user) {
+        byUser.add(user, -1);
+    }
+
+    /** Each stream may need a connection of its own. */
+    int capacity() {
+        return Math.min(settings.streamsMax(), ConnectionBudget.OF_PROCESS.perPort());
     }
 
     void remove(UnaryCall call) {

@@ -5,14 +5,18 @@ import io.grpc.ServerServiceDefinition;
 import io.netty.channel.EventLoopGroup;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClusterId;
 import io.ringkv.common.id.ServerId;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.rpc.KvGrpc;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.server.barrier.ReadBarrier;
 import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.disk.DiskWatch;
+import io.ringkv.server.engine.EngineClosedException;
+import io.ringkv.server.engine.EngineStats;
 import io.ringkv.server.frontend.codec.FrameMarshallers;
 import io.ringkv.server.frontend.codec.WireBuffer;
 import io.ringkv.server.frontend.read.Freshness;
@@ -21,6 +25,8 @@ import io.ringkv.server.frontend.read.ReadThreads;
 import io.ringkv.server.frontend.write.LeaseCheck;
 import io.ringkv.server.lock.LockQueues;
 import io.ringkv.server.replica.ReplicaHost;
+import io.ringkv.server.replica.ShardReplica;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -181,6 +187,38 @@ public final class KvService {
     /** Memory taken by requests that are not answered yet; 0 = all are. */
     public long unansweredBytes() {
         return dispatcher.context().requestBytes().used();
+    }
+
+    /** How full each kind of limited table is, from 0 to 1. Of the tables of shards, the fullest counts. */
+    public Map<String, Double> tableFill() {
+        double sessionsMax = (double) SessionTableLimit.sessionsMax(host);
+        double sessions = 0;
+        double leases = 0;
+        for (ShardReplica replica : host.replicas()) {
+            try {
+                if (replica.serving()) {
+                    EngineStats stats = replica.stats();
+                    sessions = Math.max(
+                            sessions,
+                            Math.max(
+                                    stats.sessions() / sessionsMax,
+                                    (double) stats.sessionBytes() / Limits.MAX_SESSION_BYTES));
+                    leases = Math.max(
+                            leases, (double) replica.reader().summary().counts().leases() / Limits.MAX_LEASES);
+                }
+            } catch (EngineClosedException | RingKvException stopping) {
+                // A replica that has just stopped has no tables.
+            }
+        }
+        return Map.of(
+                "sessions",
+                sessions,
+                "leases",
+                leases,
+                "watches",
+                reads.watchFill(),
+                "streams",
+                (double) streams.count() / streams.capacity());
     }
 
     /** Batch streams that are open. */

@@ -1,12 +1,15 @@
 package io.ringkv.server.frontend;
 
 import io.ringkv.auth.Caller;
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Rights;
+import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.FeatureLevel;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.id.ClientId;
 import io.ringkv.common.id.ShardId;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ShardRecord;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.OperationType;
@@ -199,20 +202,14 @@ final class RequestDispatcher {
         if (refusal != null) {
             return refusal;
         }
-        boolean opens = type == OperationType.OPERATION_TYPE_OPEN || (logType.isWrite() && request.session == 0);
-        if (opens || (logType.isWrite() && request.floor != request.sequence)) {
-            Refusal full = SessionTableLimit.check(
-                    replica.stats(), opens, context.settings().retryAfterMillis());
-            if (full != null) {
-                return full;
-            }
+        try {
+            refusal = logType == Opcode.GRANT ? checkLeaseShare(replica, rights) : null;
+            refusal = refusal == null ? checkSessions(exchange, logType, replica, rights) : refusal;
+        } catch (EngineClosedException e) {
+            return ReadExecutor.notServing(replica);
         }
-        if (logType == Opcode.RESOLVE) {
-            Refusal full = SessionTableLimit.checkResolve(
-                    replica.stats(), context.settings().retryAfterMillis());
-            if (full != null) {
-                return full;
-            }
+        if (refusal != null) {
+            return refusal;
         }
         ClientId client = request.session == 0 && logType.isWrite() ? request.clientIdOrNull() : null;
         WriteOperation operation = new WriteOperation(
@@ -235,6 +232,39 @@ final class RequestDispatcher {
                         + meta.level())
                 .advice("Run ringkv cluster upgrade")
                 .build());
+    }
+
+    private @Nullable Refusal checkSessions(Exchange exchange, Opcode type, ShardReplica replica, Rights rights) {
+        RequestHeader request = exchange.request();
+        boolean opens = type == Opcode.OPEN || (type.isWrite() && request.session == 0);
+        if (!opens && type != Opcode.RESOLVE && (!type.isWrite() || request.floor == request.sequence)) {
+            return null;
+        }
+        long sessionsMax = opens ? SessionTableLimit.sessionsMax(host) : Integer.MAX_VALUE;
+        // A RESOLVE may store a result too, but clients need it most when the table is full.
+        long bytesMax = (type == Opcode.RESOLVE ? 2 : 1) * Limits.MAX_SESSION_BYTES;
+        int retryAfterMillis = context.settings().retryAfterMillis();
+        Caller caller = exchange.sink().caller();
+        return caller == null || rights.user().isEmpty()
+                ? SessionTableLimit.check(replica.stats(), sessionsMax, bytesMax, retryAfterMillis)
+                : SessionTableLimit.checkShare(
+                        replica.stats(),
+                        replica.reader().usage(),
+                        caller.tag(),
+                        sessionsMax,
+                        bytesMax,
+                        retryAfterMillis);
+    }
+
+    private static @Nullable Refusal checkLeaseShare(ShardReplica replica, Rights rights) {
+        if (!UserShare.appliesTo(rights)) {
+            return null;
+        }
+        long own = replica.reader().usage().leases().of(AccessChanges.tag(rights.user()));
+        return UserShare.isUsedUp(own, replica.reader().summary().counts().leases(), Limits.MAX_LEASES)
+                ? Refusal.of(
+                        ErrorCode.TOO_MANY_LEASES, UserShare.describe(own, Limits.MAX_LEASES, "leases of the shard"))
+                : null;
     }
 
     private @Nullable Refusal checkWrite(Opcode type, OperationBody body, ShardMeta meta) {

@@ -7,6 +7,7 @@ import io.ringkv.rpc.MemoryUse;
 import io.ringkv.rpc.ReplicaReport;
 import io.ringkv.server.storage.ReadCache;
 import java.util.List;
+import java.util.Map;
 
 /** Derives a server's gauges from the reports that it also sends to the manager. There are no per-shard series. */
 final class ServerMetrics {
@@ -61,6 +62,11 @@ final class ServerMetrics {
                 "Hits among all lookups since the start",
                 (double) hits / Math.max(1, hits + misses));
         samples.gauge("ringkv_read_cache_bytes", "Memory used by the read cache", cache.bytes());
+    }
+
+    static void sample(Samples samples, Map<String, Double> tableFill) {
+        tableFill.forEach((table, fill) -> samples.gauge(
+                "ringkv_table_fill_ratio", "How full the fullest table of this kind is", fill, "table", table));
     }
 
     private static String roleOf(ReplicaReport replica) {

@@ -491,6 +491,7 @@ public final class ServerProcess implements AutoCloseable {
         Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
         return Vitals.newBuilder()
                 .setTraffic(traffic)
+                .putAllTableFill(kv.tableFill())
                 .setCores(Runtime.getRuntime().availableProcessors())
                 .setTls(runtime.tls().status())
                 .setHttpAddress(gateway.addresses().getOrDefault("http", ""));
@@ -508,6 +509,7 @@ public final class ServerProcess implements AutoCloseable {
                 disk.totalBytes(),
                 host.losses().size() + managerIdentity().getLossesCount());
         requests.sample(samples);
+        ServerMetrics.sample(samples, kv.tableFill());
         ServerMetrics.sample(samples, readCache);
         host.node().metrics().sample(samples);
         ServerMetrics.sample(

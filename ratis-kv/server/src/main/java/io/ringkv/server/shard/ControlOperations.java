@@ -114,7 +114,9 @@ final class ControlOperations {
             if (body.getSessionsCount() > SessionTable.MAX_EXPIRED_PER_ENTRY) {
                 return outcome(ErrorCode.INVALID_ARGUMENT, 0);
             }
-            long forgotten = 0;
+            long forgotten = body.hasDeletedUser() && meta.level() >= SessionTable.DELETED_USER_LEVEL
+                    ? state.sessions().removeUnused(body.getDeletedUser())
+                    : 0;
             for (long id : body.getSessionsList()) {
                 ClientSession session = state.sessions().find(id);
                 if (session != null && session.isIdle(meta.shardTimeMillis())) {

@@ -16,15 +16,12 @@ import org.jspecify.annotations.Nullable;
  * comes from the log and iteration is by session id.
  *
  * <p>There is no eviction by count: dropping a session while a late duplicate may still arrive would apply a write
- * twice. Instead, the frontend rejects new sessions above {@link #MAX_SESSIONS} or {@link #MAX_BYTES}.
+ * twice. Instead, the frontend rejects new sessions while the table is full.
  *
  * <p>A snapshot takes a {@link #freeze frozen list} and reads it on another thread while applying continues; a frozen
  * session is copied before its next change. Otherwise not thread-safe.
  */
 public final class SessionTable {
-
-    /** At this number of sessions the frontend rejects new ones. */
-    public static final int MAX_SESSIONS = 20_000;
 
     /** At this size the frontend rejects requests that would grow the table. */
     public static final long MAX_BYTES = 64L << 20;
@@ -44,6 +41,9 @@ public final class SessionTable {
     /** Maximum number of sessions that one EXPIRE forgets. */
     public static final int MAX_EXPIRED_PER_ENTRY = 64;
 
+    /** From this feature level, an EXPIRE may name a deleted user. */
+    public static final int DELETED_USER_LEVEL = 3;
+
     /** Keeps results apart from sessions in the digest. */
     private static final byte RESULT = InternalKey.SESSION + 0x40;
 
@@ -52,6 +52,7 @@ public final class SessionTable {
     private final Map<Long, ClientId> owners = new ConcurrentHashMap<>();
     private final Map<Long, ClientId> ownersView = Collections.unmodifiableMap(owners);
     private final DigestSum digest;
+    private final TableUsage usage = new TableUsage();
     private long generation;
     private long results;
 
@@ -122,6 +123,7 @@ public final class SessionTable {
                 digestRemove(changed.id(), low);
                 changed.dropLowest();
                 results--;
+                usage.results().add(TableUsage.userOf(session.client()), -1);
             }
         }
         add(digest, changed);
@@ -133,6 +135,7 @@ public final class SessionTable {
         ClientSession changed = own(session);
         changed.insert(result);
         results++;
+        usage.results().add(TableUsage.userOf(session.client()), 1);
         add(digest, changed.id(), result);
     }
 
@@ -146,6 +149,26 @@ public final class SessionTable {
         byId.remove(session.id());
         idByClient.remove(session.client());
         owners.remove(session.id());
+        usage.sessions().add(TableUsage.userOf(session.client()), -1);
+        usage.results().add(TableUsage.userOf(session.client()), -session.resultCount());
+    }
+
+    /**
+     * Forgets a user's sessions in which nothing was ever written, and returns their number. The others must expire: the
+     * user may be added again, and a retry of a first write would then open a new session and be applied twice.
+     */
+    int removeUnused(int user) {
+        List<ClientSession> unused = byId.values().stream()
+                .filter(session -> TableUsage.userOf(session.client()) == user
+                        && session.floor() == 1
+                        && session.resultCount() == 0)
+                .toList();
+        unused.forEach(this::remove);
+        return unused.size();
+    }
+
+    public TableUsage usage() {
+        return usage;
     }
 
     /** Sessions that are idle beyond their limit at this shard time, by id, at most {@code limit}. */
@@ -186,6 +209,7 @@ public final class SessionTable {
         byId.put(session.id(), session);
         idByClient.put(session.client(), session.id());
         owners.put(session.id(), session.client());
+        usage.sessions().add(TableUsage.userOf(session.client()), 1);
     }
 
     private ClientSession beginChange(ClientSession session) {

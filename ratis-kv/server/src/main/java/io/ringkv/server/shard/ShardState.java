@@ -1,5 +1,7 @@
 package io.ringkv.server.shard;
 
+import com.google.protobuf.ByteString;
+import io.ringkv.common.limit.Limits;
 import io.ringkv.server.log.Protobuf;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.shard.expiry.RecentLeases;
@@ -184,12 +186,16 @@ public final class ShardState {
         }
     }
 
-    /** Follows the records that are also kept on the heap: those of the kinds from INTENT to META. */
+    /** Follows the records that are also kept on the heap: those of the kinds from INTENT to META. Counts leases. */
     public void cache(byte[] key, byte[] record, boolean added) {
         if (key[0] == InternalKey.META) {
             control = added ? Protobuf.stored(ControlRecord.parser(), record) : ControlRecord.getDefaultInstance();
         } else if (key[0] == InternalKey.INTENT || key[0] == InternalKey.COMMIT) {
             transactions.index(key, record, added);
+        } else if (key[0] == InternalKey.LEASE && key.length == InternalKey.DATA_PREFIX_BYTES + Limits.LEASE_ID_BYTES) {
+            sessions.usage()
+                    .leases()
+                    .add(TableUsage.userOf(ByteString.copyFrom(InternalKey.userKey(key))), added ? 1 : -1);
         }
     }
 }

@@ -1,9 +1,12 @@
 package io.ringkv.server.upkeep;
 
+import io.ringkv.auth.rules.AccessChanges;
 import io.ringkv.auth.rules.Policy;
 import io.ringkv.auth.rules.Rights;
+import io.ringkv.rpc.User;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -15,6 +18,7 @@ final class RecentPolicies {
 
     private final Supplier<Policy> source;
     private final Deque<Policy> versions = new ArrayDeque<>();
+    private List<Integer> deleted = List.of();
 
     RecentPolicies(Supplier<Policy> source) {
         this.source = source;
@@ -26,11 +30,23 @@ final class RecentPolicies {
         Policy present = source.get();
         if (present.rules().getVersion() != versions.getLast().rules().getVersion()) {
             versions.add(present);
+            deleted = versions.stream()
+                    .flatMap(earlier -> earlier.rules().getUsersList().stream())
+                    .map(User::getName)
+                    .filter(name -> present.rightsOf(name) == null)
+                    .distinct()
+                    .map(AccessChanges::tag)
+                    .toList();
         }
         if (versions.size() > VERSIONS_MAX) {
             versions.removeFirst();
         }
         return present;
+    }
+
+    /** The tags of the users that only earlier rules have. */
+    List<Integer> deletedUsers() {
+        return deleted;
     }
 
     /** Whether the user with this tag could write the key under earlier rules, and cannot now. */

@@ -56,6 +56,7 @@ public final class ShardUpkeep implements AutoCloseable {
         final ShardReplica replica;
         final long term;
         final List<Task> tasks;
+        final Task freeSessions = new SessionUpkeep(policies)::free;
         final Task expireDue;
         final Set<Task> running = new HashSet<>();
 
@@ -139,6 +140,7 @@ public final class ShardUpkeep implements AutoCloseable {
             }
             LedShard shard = new LedShard(
                     replica, reader, meta, reader.summary(), replica.shardTimeMillis(), entries, locks.of(replica));
+            start(shard, leadership, leadership.freeSessions);
             if (shard.summary().counts().records() > 0) {
                 due.forEach(task -> start(shard, leadership, task));
             }

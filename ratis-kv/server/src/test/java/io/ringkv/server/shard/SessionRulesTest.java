@@ -15,6 +15,8 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.common.wire.Opcode;
 import io.ringkv.rpc.CloseOp;
+import io.ringkv.server.proto.ExpireOp;
+import io.ringkv.server.proto.SetLevelOp;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -301,6 +303,27 @@ class SessionRulesTest {
         assertThat(shard.state().sessions().find(idle)).isNull();
         assertThat(shard.state().sessions().find(used)).isNotNull();
         assertThat(shard.state().sessions().find(patient)).isNotNull();
+    }
+
+    @Test
+    void deletingAUserFreesUnusedSessionsAndARetriedFirstWriteStillAppliesOnce() {
+        long unused = shard.openSession(1, 1_000);
+        shard.opening(2, 1, ShardFixture.increment("n", 1)).apply();
+        int user = TableUsage.userOf(shard.state().sessions().freeze().get(0).client());
+        ExpireOp deleted = ExpireOp.newBuilder().setDeletedUser(user).build();
+        assertThat(shard.control(Opcode.EXPIRE, deleted).applyOne().number())
+                .as("before level 3")
+                .isZero();
+        shard.control(Opcode.SET_LEVEL, SetLevelOp.newBuilder().setLevel(3).build())
+                .apply();
+
+        shard.control(Opcode.EXPIRE, deleted).apply();
+        shard.opening(2, 1, ShardFixture.increment("n", 1)).apply();
+
+        assertThat(shard.state().sessions().find(unused)).isNull();
+        assertThat(shard.value("n")).isEqualTo("1");
+        assertThat(shard.state().sessions().usage().sessionBytes(user))
+                .isEqualTo(shard.state().sessions().bytes());
     }
 
     @Test

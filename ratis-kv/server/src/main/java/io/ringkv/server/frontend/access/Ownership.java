@@ -18,6 +18,7 @@ import io.ringkv.rpc.OpenOp;
 import io.ringkv.rpc.OperationType;
 import io.ringkv.rpc.support.Secrets;
 import io.ringkv.server.frontend.codec.RequestHeader;
+import io.ringkv.server.shard.TableUsage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -73,7 +74,7 @@ public final class Ownership {
 
     /** Whether the user with this tag has opened the session of this client; false for an unknown session. */
     public static boolean owns(int tag, @Nullable ClientId owner) {
-        return owner != null && (int) (owner.low() >>> Integer.SIZE) == tag;
+        return owner != null && TableUsage.userOf(owner) == tag;
     }
 
     /** Whether a user may renew, revoke, list or attach keys to a lease. */
@@ -83,10 +84,10 @@ public final class Ownership {
 
     /** The tag of the user to whom a lease was granted. */
     public static int tagOf(ByteString lease) {
-        return lease.asReadOnlyByteBuffer().slice().getInt(Integer.BYTES);
+        return TableUsage.userOf(lease);
     }
 
-    /** Where the content of a field begins. Whoever repeats the field only loses the use of what it creates. */
+    /** Where the content of a field begins. A repeated field is refused: it would escape the user's share. */
     private static int offsetOf(RequestHeader request, int field) {
         CodedInputStream in = CodedInputStream.newInstance(request.frame, request.bodyOffset, request.bodyLength);
         try {
@@ -98,10 +99,18 @@ public final class Ownership {
                 in.skipField(tag);
                 tag = in.readTag();
             }
-            if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
-                in.readRawVarint32();
+            int length = WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED
+                    ? in.readRawVarint32()
+                    : Long.BYTES;
+            int offset = request.bodyOffset + in.getTotalBytesRead();
+            in.skipRawBytes(length);
+            for (tag = in.readTag(); tag != 0; tag = in.readTag()) {
+                if (WireFormat.getTagFieldNumber(tag) == field) {
+                    throw new IOException("it repeats field " + field);
+                }
+                in.skipField(tag);
             }
-            return request.bodyOffset + in.getTotalBytesRead();
+            return offset;
         } catch (IOException e) {
             throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "The operation cannot be bound to its user", e);
         }

@@ -1,10 +1,10 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.process.rpc.BoundedRequests;
 import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
+import io.ringkv.process.rpc.BoundedRequests;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

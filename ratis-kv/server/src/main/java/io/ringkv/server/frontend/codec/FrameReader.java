@@ -1,14 +1,13 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.process.rpc.MessageBounds;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
-import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.process.rpc.MessageBounds;
 import io.ringkv.rpc.Hello;
 import io.ringkv.rpc.OnBehalfOf;
 import java.io.IOException;
@@ -175,8 +174,13 @@ public final class FrameReader {
         return field << 3;
     }
 
-/** Headers are parsed before the caller is checked, and a frame may have thousands. */
-private static byte[] bounded(Descriptor type, byte[] header) throws IOException {
-try { MessageBounds.HEADER.check(type, header, 0, header.length); return header; } catch (RingKvException e) { throw new IOException(e.getMessage(), e); }
-}
+    /** Headers are parsed before the caller is checked, and a frame may have thousands. */
+    private static byte[] bounded(Descriptor type, byte[] header) throws IOException {
+        try {
+            MessageBounds.HEADER.check(type, header, 0, header.length);
+            return header;
+        } catch (RingKvException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+    }
 }

@@ -1,6 +1,5 @@
 package io.ringkv.server.frontend.codec;
 
-import io.ringkv.process.rpc.MessageBounds;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -15,6 +14,7 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.TxnMessages;
+import io.ringkv.process.rpc.MessageBounds;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.ChangesOp;
@@ -260,7 +260,8 @@ public record MessageBody(
         /** Rejects unknown fields at any depth, because a later release could give them a meaning in the log. */
         <T extends Message> T parse(Parser<T> parser) {
             try {
-MessageBounds.REQUEST.check(parser.parseFrom(ByteString.EMPTY).getDescriptorForType(), frame, offset, length);
+                MessageBounds.REQUEST.check(
+                        parser.parseFrom(ByteString.EMPTY).getDescriptorForType(), frame, offset, length);
                 T known = DiscardUnknownFieldsParser.wrap(parser).parseFrom(frame, offset, length);
                 if (known.getSerializedSize() != length && !known.equals(parser.parseFrom(frame, offset, length))) {
                     throw new RingKvException(

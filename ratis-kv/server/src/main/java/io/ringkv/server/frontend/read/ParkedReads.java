@@ -1,6 +1,8 @@
 package io.ringkv.server.frontend.read;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.UserCounts;
+import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.time.NanoClock;
@@ -34,6 +36,7 @@ final class ParkedReads {
     private final FrontendSettings settings;
     private final ConcurrentMap<ShardReader, ReplicaWaiters> byReplica = new ConcurrentHashMap<>();
     private final AtomicInteger watchWeight = new AtomicInteger();
+    private final UserCounts userWatchWeights = new UserCounts();
     private final AtomicLong tickets = new AtomicLong();
 
     ParkedReads(NanoClock clock, FrontendSettings settings) {
@@ -111,7 +114,13 @@ final class ParkedReads {
         }
         read.watchedRevision = answer.revision();
         if (!waitersOf(read).addWatch(read, KeyFilter.of(watch))) {
-            refuse(read, ErrorCode.TOO_MANY_WATCHES, ErrorCode.TOO_MANY_WATCHES.meaning());
+            refuse(
+                    read,
+                    ErrorCode.TOO_MANY_WATCHES,
+                    ErrorCode.TOO_MANY_WATCHES.meaning()
+                            + (UserShare.appliesTo(read.exchange().rights())
+                                    ? " A part of them is reserved for other users."
+                                    : ""));
         }
         return true;
     }
@@ -136,7 +145,8 @@ final class ParkedReads {
         return byReplica.compute(
                 read.reader(),
                 (reader, known) -> (known == null
-                                ? new ReplicaWaiters(read.replica(), reader, new ParkedWatches(watchWeight))
+                                ? new ReplicaWaiters(
+                                        read.replica(), reader, new ParkedWatches(watchWeight, userWatchWeights))
                                 : known)
                         .use());
     }
@@ -147,5 +157,12 @@ final class ParkedReads {
             waiters.wakeOverdue(clock.nanos());
             byReplica.computeIfPresent(reader, (same, known) -> known.isUnused() ? null : known);
         });
+    }
+
+    double watchFill() {
+        return byReplica.values().stream()
+                .mapToDouble(ReplicaWaiters::watchFill)
+                .max()
+                .orElse(0);
     }
 }

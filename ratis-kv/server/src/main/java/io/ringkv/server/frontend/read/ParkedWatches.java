@@ -1,6 +1,10 @@
 package io.ringkv.server.frontend.read;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.auth.rules.AccessChanges;
+import io.ringkv.auth.rules.Rights;
+import io.ringkv.auth.rules.UserCounts;
+import io.ringkv.auth.rules.UserShare;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.KeyFilterIndex;
@@ -18,10 +22,14 @@ final class ParkedWatches {
     private static final int REQUEST_WEIGHT = 4;
 
     private final AtomicInteger serverWeight;
+    private final AtomicInteger size = new AtomicInteger();
+    private final UserCounts userWeights;
+    private final UserCounts userReads = new UserCounts();
     private final Map<ReadRequest, List<KeyFilter>> reads = new LinkedHashMap<>();
     private final KeyFilterIndex<ReadRequest> index = new KeyFilterIndex<>();
 
-    ParkedWatches(AtomicInteger serverWeight) {
+    ParkedWatches(AtomicInteger serverWeight, UserCounts userWeights) {
+        this.userWeights = userWeights;
         this.serverWeight = serverWeight;
     }
 
@@ -31,13 +39,40 @@ final class ParkedWatches {
 
     /** Returns false if there are too many. */
     boolean add(ReadRequest read, List<KeyFilter> filters) {
-        if (reads.size() >= Limits.MAX_WATCHES || serverWeight.get() >= SERVER_WEIGHT_MAX) {
+        if (reads.size() >= Limits.MAX_WATCHES || serverWeight.get() >= SERVER_WEIGHT_MAX || isShareUsedUp(read)) {
             return false;
         }
-        serverWeight.addAndGet(REQUEST_WEIGHT + filters.size());
+        count(read, filters, 1);
         reads.put(read, filters);
         filters.forEach(filter -> index.add(filter, read));
         return true;
+    }
+
+    private boolean isShareUsedUp(ReadRequest read) {
+        Rights rights = read.exchange().rights();
+        if (!UserShare.appliesTo(rights)) {
+            return false;
+        }
+        int user = AccessChanges.tag(rights.user());
+        return UserShare.isUsedUp(userReads.of(user), reads.size(), Limits.MAX_WATCHES)
+                || UserShare.isUsedUp(userWeights.of(user), serverWeight.get(), SERVER_WEIGHT_MAX);
+    }
+
+    private void count(ReadRequest read, List<KeyFilter> filters, int sign) {
+        int weight = sign * (REQUEST_WEIGHT + filters.size());
+        serverWeight.addAndGet(weight);
+        size.addAndGet(sign);
+        Rights rights = read.exchange().rights();
+        if (UserShare.appliesTo(rights)) {
+            int user = AccessChanges.tag(rights.user());
+            userReads.add(user, sign);
+            userWeights.add(user, weight);
+        }
+    }
+
+    /** How full the replica's or the server's table is, from 0 to 1. Any thread may ask. */
+    double fill() {
+        return Math.max((double) size.get() / Limits.MAX_WATCHES, (double) serverWeight.get() / SERVER_WEIGHT_MAX);
     }
 
     /** Takes out the watches of a key, which have no change up to the revision {@code checked}. */
@@ -54,7 +89,7 @@ final class ParkedWatches {
             List<KeyFilter> filters = reads.remove(read);
             if (filters != null) {
                 filters.forEach(filter -> index.remove(filter, read));
-                serverWeight.addAndGet(-REQUEST_WEIGHT - filters.size());
+                count(read, filters, -1);
                 read.watchedRevision = Math.max(read.watchedRevision, checked);
                 taken.add(read);
             }

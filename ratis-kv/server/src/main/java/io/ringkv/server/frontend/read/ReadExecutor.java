@@ -283,4 +283,9 @@ public final class ReadExecutor {
     private static boolean isHeavy(ReadRequest read) {
         return !read.body().scan().empty() || read.body().keyCount() > LIGHT_KEYS;
     }
+
+    /** How full the fullest table of waiting watches is, from 0 to 1. */
+    public double watchFill() {
+        return parked.watchFill();
+    }
 }

@@ -201,4 +201,8 @@ final class ReplicaWaiters {
         });
         all.forEach(read -> read.refuse(ErrorCode.UNAVAILABLE, null));
     }
+
+    double watchFill() {
+        return watches.fill();
+    }
 }

@@ -1,0 +1,36 @@
+package io.ringkv.server.upkeep;
+
+import io.ringkv.common.wire.Opcode;
+import io.ringkv.server.proto.ExpireOp;
+import io.ringkv.server.shard.SessionTable;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** Frees the unused sessions of deleted users, once for each deletion and term. Runs on the upkeep thread. */
+final class SessionUpkeep {
+    private final RecentPolicies policies;
+    private final Set<Integer> freed = new HashSet<>();
+
+    SessionUpkeep(RecentPolicies policies) {
+        this.policies = policies;
+    }
+
+    @Nullable
+    CompletableFuture<Boolean> free(LedShard shard) {
+        if (shard.meta().level() < SessionTable.DELETED_USER_LEVEL) {
+            return null;
+        }
+        freed.retainAll(policies.deletedUsers());
+        for (int user : policies.deletedUsers()) {
+            if (shard.reader().usage().sessions().of(user) > 0 && freed.add(user)) {
+                return shard.propose(
+                                Opcode.EXPIRE,
+                                ExpireOp.newBuilder().setDeletedUser(user).build())
+                        .thenApply(forgotten -> true);
+            }
+        }
+        return null;
+    }
+}
