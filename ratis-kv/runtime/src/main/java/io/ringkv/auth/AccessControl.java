@@ -10,7 +10,7 @@ import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.process.DataDirectory;
-import io.ringkv.process.rpc.BoundedRequests;
+import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.process.tls.PeerIdentity;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.support.AccessRulesFile;

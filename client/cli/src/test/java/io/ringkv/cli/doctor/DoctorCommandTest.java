@@ -205,10 +205,7 @@ final class DoctorCommandTest {
                         "disk trend",
                         DoctorFinding.Severity.WARNING,
                         status -> vitals(status).setDiskFullInSeconds(90_000)),
-                problem(
-                        "tables",
-                        DoctorFinding.Severity.WARNING,
-                        status -> vitals(status).putTableFill("sessions", 0.75)),
+                fillingTable(),
                 problem(
                         "clocks",
                         DoctorFinding.Severity.WARNING,
@@ -430,5 +427,12 @@ final class DoctorCommandTest {
         ClusterStatus.Builder status = ClusterViewTest.healthy();
         change.accept(status);
         return status.build();
+    }
+
+    private static Arguments fillingTable() {
+        return problem(
+                "tables",
+                DoctorFinding.Severity.WARNING,
+                status -> vitals(status).putTableFill("sessions", 0.75));
     }
 }

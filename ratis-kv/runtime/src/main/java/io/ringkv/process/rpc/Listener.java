@@ -15,6 +15,8 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.file.ConnectionBudget;
+import io.ringkv.process.parsing.BoundedRequests;
+import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.DiscoveryGrpc;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;

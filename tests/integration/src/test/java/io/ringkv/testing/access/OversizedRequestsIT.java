@@ -18,7 +18,7 @@ import io.grpc.stub.ClientCalls;
 import io.ringkv.auth.rules.MethodRule;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.process.rpc.BoundedRequests;
+import io.ringkv.process.parsing.BoundedRequests;
 import io.ringkv.rpc.ChangesOp;
 import io.ringkv.rpc.LoadOp;
 import io.ringkv.rpc.OperationType;

@@ -4,7 +4,7 @@ import io.grpc.Drainable;
 import io.grpc.KnownLength;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
-import io.ringkv.process.rpc.BoundedRequests;
+import io.ringkv.process.parsing.BoundedRequests;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

@@ -7,7 +7,7 @@ import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.WireFormat;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
-import io.ringkv.process.rpc.MessageBounds;
+import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.Hello;
 import io.ringkv.rpc.OnBehalfOf;
 import java.io.IOException;
@@ -83,7 +83,7 @@ public final class FrameReader {
                 if (tag == delimited(HELLO_OR_CLUSTER_ID)) {
                     byte[] field = in.readByteArray();
                     if (isStream) {
-                        hello = Hello.parseFrom(bounded(Hello.getDescriptor(), field));
+                        hello = Hello.parseFrom(bounded(MessageBounds.SMALL, Hello.getDescriptor(), field));
                     } else {
                         clusterId = field;
                     }
@@ -146,7 +146,8 @@ public final class FrameReader {
             case 13 << 3 -> header.consistency = in.readEnum();
             case 14 << 3 -> header.minimumRevision = in.readUInt64();
             case 30 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED ->
-                header.onBehalfOf = OnBehalfOf.parseFrom(bounded(OnBehalfOf.getDescriptor(), in.readByteArray()));
+                header.onBehalfOf = OnBehalfOf.parseFrom(
+                        bounded(MessageBounds.HEADER, OnBehalfOf.getDescriptor(), in.readByteArray()));
             case 19 << 3 | WireFormat.WIRETYPE_FIXED64 -> header.claim = in.readFixed64();
             case 20 << 3 ->
                 header.holdMillis =
@@ -175,9 +176,9 @@ public final class FrameReader {
     }
 
     /** Headers are parsed before the caller is checked, and a frame may have thousands. */
-    private static byte[] bounded(Descriptor type, byte[] header) throws IOException {
+    private static byte[] bounded(MessageBounds bounds, Descriptor type, byte[] header) throws IOException {
         try {
-            MessageBounds.HEADER.check(type, header, 0, header.length);
+            bounds.check(type, header, 0, header.length);
             return header;
         } catch (RingKvException e) {
             throw new IOException(e.getMessage(), e);

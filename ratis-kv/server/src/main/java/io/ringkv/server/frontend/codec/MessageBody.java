@@ -14,7 +14,7 @@ import io.ringkv.common.ring.Token;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.KeyFilter;
 import io.ringkv.common.wire.TxnMessages;
-import io.ringkv.process.rpc.MessageBounds;
+import io.ringkv.process.parsing.MessageBounds;
 import io.ringkv.rpc.AwaitLockOp;
 import io.ringkv.rpc.BatchItem;
 import io.ringkv.rpc.ChangesOp;

@@ -1,8 +1,9 @@
-package io.ringkv.process.rpc;
+package io.ringkv.process.parsing;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Empty;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
 import io.ringkv.common.error.ErrorCode;
@@ -18,10 +19,10 @@ import org.jspecify.annotations.Nullable;
  * @param elementsMax the most messages, strings and repeated numbers, at all depths together
  */
 public record MessageBounds(int bytesMax, long elementsMax) {
-    /** For the messages in the header of a stream or of an operation. */
+    /** For a message in the header of an operation. */
     public static final MessageBounds HEADER = new MessageBounds(64 << 10, 64);
 
-    /** For requests that need no role. */
+    /** For a stream's hello, and for requests that need no role. */
     public static final MessageBounds SMALL = new MessageBounds(64 << 10, 1_024);
 
     /** Admits the largest transaction and the largest access rules. */
@@ -34,7 +35,7 @@ public record MessageBounds(int bytesMax, long elementsMax) {
     private static final int HEAP_BYTES_PER_ELEMENT = 512;
 
     /** For messages between members, which grow with the cluster. */
-    static MessageBounds ofHeap(long heapBytes) {
+    public static MessageBounds ofHeap(long heapBytes) {
         return new MessageBounds(
                 Limits.MAX_CLUSTER_MESSAGE_BYTES, Math.max(REQUEST.elementsMax, heapBytes / HEAP_BYTES_PER_ELEMENT));
     }
@@ -70,7 +71,9 @@ public record MessageBounds(int bytesMax, long elementsMax) {
             throw new IOException("Messages are nested more than " + DEPTH_MAX + " deep");
         }
         long elements = 0;
-        for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+        for (int tag = in.readTag();
+                tag != 0 && WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_END_GROUP;
+                tag = in.readTag()) {
             elements += countField(type.findFieldByNumber(WireFormat.getTagFieldNumber(tag)), tag, in, depth);
         }
         return elements;
@@ -79,8 +82,8 @@ public record MessageBounds(int bytesMax, long elementsMax) {
     private static long countField(@Nullable FieldDescriptor field, int tag, CodedInputStream in, int depth)
             throws IOException {
         int wireType = WireFormat.getTagWireType(tag);
-        if (wireType == WireFormat.WIRETYPE_START_GROUP || wireType == WireFormat.WIRETYPE_END_GROUP) {
-            throw new IOException("The protocol has no groups");
+        if (wireType == WireFormat.WIRETYPE_START_GROUP) {
+            return UNKNOWN_FIELD_ELEMENTS + count(Empty.getDescriptor(), in, depth + 1);
         }
         boolean isDelimited = wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED;
         if (field != null && isDelimited && (field.isPackable() || field.getType() == FieldDescriptor.Type.MESSAGE)) {

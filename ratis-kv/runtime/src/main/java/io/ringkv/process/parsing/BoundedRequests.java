@@ -1,4 +1,4 @@
-package io.ringkv.process.rpc;
+package io.ringkv.process.parsing;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;

@@ -1,4 +1,4 @@
-package io.ringkv.process.rpc;
+package io.ringkv.process.parsing;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
