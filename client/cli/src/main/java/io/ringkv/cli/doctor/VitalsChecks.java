@@ -98,7 +98,8 @@ final class VitalsChecks {
                         "tables",
                         filling,
                         "A full table refuses new entries, first those of the user who has the most.",
-                        "Share and close clients, and end unused leases and watches. A larger heap admits more sessions.");
+                        "Share and close clients, and look for unused leases with ringkv lease list."
+                                + " A larger heap admits more sessions.");
     }
 
     private static String fillingTables(ServerStatus server) {
