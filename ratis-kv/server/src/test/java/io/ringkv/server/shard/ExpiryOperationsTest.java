@@ -80,6 +80,8 @@ class ExpiryOperationsTest {
 
         assertThat(shard.send(GRANT, more).code()).isEqualTo(ErrorCode.TOO_MANY_LEASES);
         shard.send(REVOKE, of(first));
+        assertThat(shard.fixture.state().sessions().usage().leases().of(TableUsage.userOf(first)))
+                .isEqualTo(Limits.MAX_LEASES - 1);
         assertThat(shard.send(GRANT, more).code()).isEqualTo(ErrorCode.OK);
     }
 
