@@ -1,6 +1,5 @@
 package io.ringkv.rpc.support;
 
-import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -11,7 +10,7 @@ public final class ChannelCache implements AutoCloseable {
 
     private final EventLoops loops;
     private final int channelsMax;
-    private final Map<HostPort, ManagedChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
+    private final Map<HostPort, ReconnectingChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
     private boolean closed;
 
     /**
@@ -34,29 +33,24 @@ public final class ChannelCache implements AutoCloseable {
         if (closed) {
             throw new IllegalStateException("the connections are closed");
         }
-        ManagedChannel channel = channels.get(address);
-        if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-            // Until its backoff ends, such a channel fails all calls with its last error.
-            channel.shutdown();
-            channel = null;
-        }
+        ReconnectingChannel channel = channels.get(address);
         if (channel == null) {
-            channel = Channels.open(address, loops, loops.group());
+            channel = new ReconnectingChannel(address, loops, loops.group(), 0);
             channels.put(address, channel);
-            Iterator<ManagedChannel> eldestFirst = channels.values().iterator();
+            Iterator<ReconnectingChannel> eldestFirst = channels.values().iterator();
             while (channels.size() > channelsMax) {
-                eldestFirst.next().shutdownNow();
+                eldestFirst.next().close();
                 eldestFirst.remove();
             }
         }
-        return channel;
+        return channel.get();
     }
 
     /** Ends all connections and the calls on them. */
     @Override
     public synchronized void close() {
         closed = true;
-        channels.values().forEach(ManagedChannel::shutdownNow);
+        channels.values().forEach(ReconnectingChannel::close);
         channels.clear();
     }
 }

@@ -39,11 +39,12 @@ public final class Channels {
     @SuppressWarnings("deprecation") // the alternative to nameResolverFactory is a registry for the whole JVM
     static ManagedChannel open(HostPort address, EventLoops loops, EventLoopGroup where, HostWatch.Lookup lookup) {
         NettyChannelBuilder builder = NettyChannelBuilder.forAddress(address.host(), address.port());
-        if (HostWatch.isName(address)) {
-            HostNameResolver resolver = new HostNameResolver(address, lookup, where.next());
+        HostNameResolver resolver =
+                HostWatch.isName(address) ? new HostNameResolver(address, lookup, where.next()) : null;
+        if (resolver != null) {
             builder.nameResolverFactory(resolver).intercept(resolver);
         }
-        return (loops.tls() == null ? builder.usePlaintext() : builder.sslContext(loops.tls()))
+        ManagedChannel channel = (loops.tls() == null ? builder.usePlaintext() : builder.sslContext(loops.tls()))
                 .directExecutor()
                 .disableRetry()
                 .intercept(loops.interceptors())
@@ -58,5 +59,9 @@ public final class Channels {
                 .keepAliveTime(KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .build();
+        if (resolver != null) {
+            resolver.whenHostMoves(channel::enterIdle);
+        }
+        return channel;
     }
 }

@@ -32,11 +32,20 @@ final class HostNameResolver extends NameResolver.Factory implements ClientInter
     private final HostPort address;
     private final HostWatch.Lookup lookup;
     private final ScheduledExecutorService loop;
+    private volatile Runnable restart = () -> {};
 
     HostNameResolver(HostPort address, HostWatch.Lookup lookup, ScheduledExecutorService loop) {
         this.address = address;
         this.lookup = lookup;
         this.loop = loop;
+    }
+
+    /**
+     * Sets how the channel discards its connection and resolver. An empty list of addresses is not enough: gRPC closes the
+     * old connection late, and lets its state overwrite that of the new one.
+     */
+    void whenHostMoves(Runnable action) {
+        restart = action;
     }
 
     @Override
@@ -77,6 +86,8 @@ final class HostNameResolver extends NameResolver.Factory implements ClientInter
     private final class Resolver extends NameResolver {
         private final Executor blocking;
         private @Nullable HostWatch watch;
+        private boolean hasResolved;
+        private boolean hasMoved;
 
         Resolver(Executor blocking) {
             this.blocking = blocking;
@@ -90,12 +101,21 @@ final class HostNameResolver extends NameResolver.Factory implements ClientInter
         @Override
         public void start(Listener2 listener) {
             watch = new HostWatch(
-                    () -> address,
-                    lookup,
-                    blocking,
-                    loop,
-                    found -> loop.execute(() -> listener.onResult(resultOf(found))));
+                    () -> address, lookup, blocking, loop, found -> loop.execute(() -> report(listener, found)));
             refresh();
+        }
+
+        private void report(Listener2 listener, List<InetSocketAddress> found) {
+            if (hasMoved) {
+                return;
+            }
+            if (hasResolved && found.isEmpty()) {
+                hasMoved = true;
+                restart.run();
+            } else {
+                hasResolved = !found.isEmpty();
+                listener.onResult(resultOf(found));
+            }
         }
 
         private static ResolutionResult resultOf(List<InetSocketAddress> found) {

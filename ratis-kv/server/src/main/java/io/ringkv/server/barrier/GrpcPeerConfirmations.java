@@ -1,20 +1,17 @@
 package io.ringkv.server.barrier;
 
-import io.grpc.ConnectivityState;
-import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import io.netty.channel.EventLoop;
 import io.ringkv.common.id.ServerId;
-import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
 import io.ringkv.rpc.support.HostPort;
+import io.ringkv.rpc.support.ReconnectingChannel;
 import io.ringkv.server.proto.ConfirmTermsReply;
 import io.ringkv.server.proto.ConfirmTermsRequest;
 import io.ringkv.server.proto.PeerGrpc;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -33,20 +30,8 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
     private final EventLoops loops;
     private final EventLoop loop;
     private final Function<ServerId, @Nullable HostPort> addresses;
-    private final Map<ServerId, Connection> connections = new TreeMap<>();
+    private final Map<ServerId, ReconnectingChannel> connections = new TreeMap<>();
     private boolean closed;
-
-    /** A connection, and whether a reconnect is scheduled. */
-    private static final class Connection {
-        private final HostPort address;
-        private final ManagedChannel channel;
-        private boolean retrying;
-
-        private Connection(HostPort address, ManagedChannel channel) {
-            this.address = address;
-            this.channel = channel;
-        }
-    }
 
     /**
      * Asks the servers whose peer addresses the function knows.
@@ -67,38 +52,23 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
             listener.failed();
             return;
         }
-        Connection connection = connection(server, address);
-        keepTrying(connection);
-        PeerGrpc.newStub(connection.channel)
+        PeerGrpc.newStub(connection(server, address).get())
                 .withDeadlineAfter(timeoutMillis, TimeUnit.MILLISECONDS)
                 .confirmTerms(request, new OneAnswer(listener));
     }
 
-    private Connection connection(ServerId server, HostPort address) {
-        Connection known = connections.get(server);
-        if (known != null && known.address.equals(address)) {
+    private ReconnectingChannel connection(ServerId server, HostPort address) {
+        ReconnectingChannel known = connections.get(server);
+        if (known != null && known.address().equals(address)) {
             return known;
         }
-        if (known != null) {
-            known.channel.shutdown();
-        }
-        Connection opened = new Connection(address, Channels.open(address, loops, loop));
+        ReconnectingChannel opened = new ReconnectingChannel(address, loops, loop, RECONNECT_MILLIS);
         connections.put(server, opened);
-        return opened;
-    }
-
-    private void keepTrying(Connection connection) {
-        boolean failed = connection.channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE;
-        if (failed && !connection.retrying) {
-            connection.retrying = true;
-            ScheduledFuture<?> unusedTimer = loop.schedule(
-                    () -> {
-                        connection.retrying = false;
-                        connection.channel.resetConnectBackoff();
-                    },
-                    RECONNECT_MILLIS,
-                    TimeUnit.MILLISECONDS);
+        if (known != null) {
+            // Later, because closing fails the open calls, whose listeners may ask again.
+            loop.execute(known::close);
         }
+        return opened;
     }
 
     @Override
@@ -106,7 +76,7 @@ public final class GrpcPeerConfirmations implements PeerConfirmations, AutoClose
         try {
             loop.execute(() -> {
                 closed = true;
-                connections.values().forEach(connection -> connection.channel.shutdownNow());
+                connections.values().forEach(ReconnectingChannel::close);
                 connections.clear();
             });
         } catch (RejectedExecutionException loopHasEnded) {
