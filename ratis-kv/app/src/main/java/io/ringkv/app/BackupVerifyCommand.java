@@ -2,6 +2,7 @@ package io.ringkv.app;
 
 import io.ringkv.cli.Console;
 import io.ringkv.cli.RingKvTask;
+import io.ringkv.cli.backup.BackupInput;
 import io.ringkv.cli.backup.BackupReport;
 import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.client.Credentials;
@@ -11,14 +12,11 @@ import io.ringkv.client.backup.Manifest;
 import io.ringkv.client.backup.Progress;
 import io.ringkv.client.backup.Restore;
 import io.ringkv.client.backup.Shards;
-import io.ringkv.common.error.ErrorCode;
-import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.file.DurableFiles;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.cluster.EmbeddedClusterOptions;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
@@ -45,7 +43,7 @@ public final class BackupVerifyCommand extends RingKvTask {
     private static final int MAX_SHARDS = 8;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    @Parameters(index = "0", paramLabel = "DIR", description = "The backup.")
+    @Parameters(index = "0", paramLabel = "DIR", description = "The backup, or - for standard input.")
     private Path directory = Path.of("");
 
     @Option(names = "--files-only", description = "Check the checksums and digests of the files, and restore nothing.")
@@ -54,8 +52,9 @@ public final class BackupVerifyCommand extends RingKvTask {
     @Override
     protected int run(Console console) throws IOException {
         Manifest manifest;
-        try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            Backup backup = Backup.check(directory, progress);
+        try (BackupInput input = new BackupInput(directory, context());
+                ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
+            Backup backup = input.check(progress);
             manifest = backup.manifest();
             if (!filesOnly) {
                 restore(backup, progress);
@@ -78,7 +77,7 @@ public final class BackupVerifyCommand extends RingKvTask {
 
     private void restore(Backup backup, Progress progress) throws IOException {
         Manifest manifest = backup.manifest();
-        Path data = temporaryDirectory(context().environment());
+        Path data = BackupInput.temporaryDirectory(context().environment());
         // The directory holds the backup's secrets, so it must not outlast an interrupted command.
         Thread cleanup = new Thread(() -> deleteWhileInUse(data));
         Runtime.getRuntime().addShutdownHook(cleanup);
@@ -108,21 +107,6 @@ public final class BackupVerifyCommand extends RingKvTask {
                 .installUsers(users.toBuilder().setEnabled(false).build(), TIMEOUT);
         return Credentials.header(
                 Objects.requireNonNull(cluster.server("s1").access().memberAuthorization()));
-    }
-
-    /** Java ignores TMPDIR, and its default is often too small for the data, or in memory. */
-    static Path temporaryDirectory(Map<String, String> environment) {
-        String variable = environment.getOrDefault("TMPDIR", "");
-        Path parent = Path.of(variable.isEmpty() ? System.getProperty("java.io.tmpdir") : variable);
-        try {
-            return Files.createTempDirectory(parent, "ringkv-verify-");
-        } catch (IOException e) {
-            throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
-                    .sentence("Cannot create a directory in " + parent)
-                    .cause(e)
-                    .advice("Name a writable directory with TMPDIR")
-                    .build();
-        }
     }
 
     /** Renames the cluster's directory first, so that its running members can create no more files in it. */

@@ -3,6 +3,7 @@ package io.ringkv.app;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.cli.backup.BackupInput;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -13,9 +14,9 @@ final class BackupVerifyCommandTest {
     void keepsItsDataUnderTmpdir(@TempDir Path directory) {
         String absent = directory.resolve("absent").toString();
 
-        assertThat(BackupVerifyCommand.temporaryDirectory(Map.of("TMPDIR", directory.toString())))
+        assertThat(BackupInput.temporaryDirectory(Map.of("TMPDIR", directory.toString())))
                 .hasParentRaw(directory);
-        assertThatThrownBy(() -> BackupVerifyCommand.temporaryDirectory(Map.of("TMPDIR", absent)))
+        assertThatThrownBy(() -> BackupInput.temporaryDirectory(Map.of("TMPDIR", absent)))
                 .hasMessageContaining("Cannot create a directory in " + absent);
     }
 }

@@ -6,9 +6,12 @@ import io.ringkv.cli.output.Sizes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.backup.BackupWriter;
 import io.ringkv.client.backup.Shards;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -24,11 +27,12 @@ import picocli.CommandLine.Parameters;
             "",
             "Examples:",
             "  ringkv backup create /backups/monday",
+            "  ringkv backup create - | gzip > monday.gz",
             "  ringkv backup verify /backups/monday",
             "  ringkv cluster bootstrap --managers m1:8400 --restore /backups/monday"
         })
 public final class BackupCreateCommand extends ClientCommand {
-    @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory.")
+    @Parameters(index = "0", paramLabel = "DIR", description = "A new or empty directory, or - for standard output.")
     private Path directory = Path.of("");
 
     @Override
@@ -38,9 +42,18 @@ public final class BackupCreateCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) {
+        boolean toStream = BackupInput.isStream(directory);
+        if (toStream && (context().outTerminal() || console.json())) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "With -, standard output carries the backup; redirect it, and do not ask for JSON");
+        }
         BackupWriter.Result result;
         try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            result = BackupWriter.write(Shards.of(client), directory, timeout(), progress);
+            // Not the console's stream, for which a closed pipe is no failure.
+            result = toStream
+                    ? BackupWriter.write(Shards.of(client), context().out(), timeout(), progress)
+                    : BackupWriter.write(Shards.of(client), directory, timeout(), progress);
         }
         if (console.json()) {
             Map<String, @Nullable Object> document = BackupReport.describe(result.manifest());
@@ -49,10 +62,11 @@ public final class BackupCreateCommand extends ClientCommand {
             console.document(document);
             return 0;
         }
-        console.line("Backed up " + BackupReport.summarize(result.manifest()));
-        console.line("Writes were paused for at most " + result.pausedMillis() + " ms.");
+        Consumer<String> report = toStream ? console::say : console::line;
+        report.accept("Backed up " + BackupReport.summarize(result.manifest()));
+        report.accept("Writes were paused for at most " + result.pausedMillis() + " ms.");
         if (result.leasedKeys() > 0) {
-            console.line("Keys left out because they are attached to a lease: " + Sizes.count(result.leasedKeys()));
+            report.accept("Keys left out because they are attached to a lease: " + Sizes.count(result.leasedKeys()));
         }
         return 0;
     }

@@ -4,6 +4,7 @@ import io.ringkv.cli.Console;
 import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.RingKvTask;
 import io.ringkv.cli.TlsFlags;
+import io.ringkv.cli.backup.BackupInput;
 import io.ringkv.cli.backup.BackupReport;
 import io.ringkv.cli.backup.ConsoleProgress;
 import io.ringkv.client.ClientOptions;
@@ -36,6 +37,7 @@ import io.ringkv.rpc.support.HostPort;
 import io.ringkv.rpc.support.Unary;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -109,7 +111,7 @@ public final class BootstrapCommand extends RingKvTask {
             names = "--restore",
             paramLabel = "DIR",
             description =
-                    "Fill the new cluster from this backup. It is closed to users until all data is verified. If the command is interrupted, run it again.")
+                    "Fill the new cluster from this backup; - is standard input. It is closed to users until all data is verified. If the command is interrupted, run it again.")
     private @Nullable Path restore;
 
     @Option(
@@ -146,8 +148,9 @@ public final class BootstrapCommand extends RingKvTask {
         BootstrapReply reply;
         Backup backup;
         boolean restored;
-        try (ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
-            backup = Backup.check(restore, progress);
+        try (BackupInput input = new BackupInput(restore, context());
+                ConsoleProgress progress = new ConsoleProgress(context().errTerminal(), console::draw)) {
+            backup = input.check(progress);
             if (backup.users().getEnabled()
                     && signIn.isEmpty()
                     && tls.resolve(context().environment())
@@ -159,7 +162,12 @@ public final class BootstrapCommand extends RingKvTask {
                         .build();
             }
             Manifest manifest = backup.manifest();
-            request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(manifest.restoreRevision());
+            Instant now = Instant.now();
+            if (now.isBefore(manifest.created())) {
+                console.warn(
+                        "The clock of this machine is behind the time of the backup, so revisions may repeat those of an earlier restore.");
+            }
+            request.getSettingsBuilder().setBackupId(manifest.id()).setRestoreRevision(manifest.restoreRevision(now));
             request.setRestoreBytes(manifest.fileBytes());
             reply = create(addresses, request.build(), signIn, console);
             if (!reply.getSettings().getBackupId().equals(manifest.id())) {

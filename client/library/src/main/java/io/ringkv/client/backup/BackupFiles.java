@@ -7,6 +7,7 @@ import io.ringkv.common.file.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -45,7 +46,11 @@ final class BackupFiles {
                 : new FileAttribute<?>[0];
     }
 
-    static void write(FileChannel channel, ByteBuffer bytes) throws IOException {
+    static boolean isDataFile(String name) {
+        return name.equals(Backup.USERS_FILE) || name.matches("shard-[0-9]{1,10}\\.data");
+    }
+
+    static void write(WritableByteChannel channel, ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             channel.write(bytes);
         }

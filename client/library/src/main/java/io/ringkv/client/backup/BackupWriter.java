@@ -2,27 +2,21 @@ package io.ringkv.client.backup;
 
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
-import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.Entry;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
+import java.io.OutputStream;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 
-/** Writes the state of a cluster at a {@link Cut} to a directory. */
+/** Writes the state of a cluster at a {@link Cut} to a directory or a stream. */
 public final class BackupWriter {
     /**
      * A finished backup.
@@ -32,13 +26,13 @@ public final class BackupWriter {
      */
     public record Result(Manifest manifest, long pausedMillis, long leasedKeys) {}
 
-    private final Path directory;
+    private final BackupTarget target;
     private final Progress progress;
-    private final Queue<Path> created = new ConcurrentLinkedQueue<>();
+
     private final AtomicLong leasedKeys = new AtomicLong();
 
-    private BackupWriter(Path directory, Progress progress) {
-        this.directory = directory;
+    private BackupWriter(BackupTarget target, Progress progress) {
+        this.target = target;
         this.progress = progress;
     }
 
@@ -49,39 +43,21 @@ public final class BackupWriter {
      * @param timeout of taking the cut, and of each request
      */
     public static Result write(Shards shards, Path directory, Duration timeout, Progress progress) {
-        BackupWriter writer = new BackupWriter(directory, progress);
-        try {
-            writer.prepareDirectory();
-            Result result = Waits.retrying(
-                    timeout, e -> e.code() == ErrorCode.CONDITION_FAILED, () -> writer.attempt(shards, timeout));
-            writer.created.clear();
-            return result;
+        try (BackupDirectory target = new BackupDirectory(directory)) {
+            target.prepare();
+            return new BackupWriter(target, progress).run(shards, timeout);
         } catch (IOException e) {
             throw BackupFiles.unwritable(directory, e);
-        } finally {
-            writer.created.forEach(file -> file.toFile().delete());
         }
     }
 
-    private void prepareDirectory() throws IOException {
-        if (Files.exists(directory) && !Files.isDirectory(directory)) {
-            throw unusable("is not a directory");
-        }
-        BackupFiles.createDirectories(directory);
-        try (Stream<Path> entries = Files.list(directory)) {
-            // The directory may be the root of a volume.
-            if (entries.map(entry -> entry.getFileName().toString())
-                    .anyMatch(name -> !name.equals("lost+found") && !name.startsWith("."))) {
-                throw unusable("is not empty");
-            }
-        }
+    /** Writes a backup as a {@link BackupArchive}, one shard at a time. */
+    public static Result write(Shards shards, OutputStream out, Duration timeout, Progress progress) {
+        return new BackupWriter(new BackupArchive(out), progress).run(shards, timeout);
     }
 
-    private RingKvException unusable(String reason) {
-        return RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
-                .sentence(directory + " " + reason)
-                .advice("Name a new or empty directory; a backup never replaces files")
-                .build();
+    private Result run(Shards shards, Duration timeout) {
+        return Waits.retrying(timeout, e -> e.code() == ErrorCode.CONDITION_FAILED, () -> attempt(shards, timeout));
     }
 
     private Result attempt(Shards shards, Duration timeout) {
@@ -94,42 +70,33 @@ public final class BackupWriter {
             }
             String usersChecksum = "";
             if (users.getUsersCount() + users.getRolesCount() > 0) {
-                writeSmall(directory.resolve(Backup.USERS_FILE), users.toByteArray());
+                target.add(Backup.USERS_FILE, users.toByteArray());
                 usersChecksum = BackupFiles.checksum(users.toByteArray());
             }
             progress.begin("Writing", 0);
-            List<Manifest.Shard> files = Waits.inParallel(cut.points(), point -> writeShard(cut, point));
+            List<Manifest.Shard> files = Waits.inParallel(
+                    cut.points(),
+                    point -> target.add(
+                            Manifest.Shard.fileName(point.shard()), channel -> writeShard(cut, point, channel)));
             Manifest manifest = new Manifest(cut.map().cluster(), cut.map().activeLevel(), now, usersChecksum, files);
-            Path temporary = directory.resolve(Manifest.FILE + ".new");
-            writeSmall(temporary, manifest.encode());
-            // The manifest must not become durable before the names of the files that it lists.
-            DurableFiles.forceDirectory(directory);
-            created.add(Files.move(temporary, directory.resolve(Manifest.FILE), StandardCopyOption.ATOMIC_MOVE));
-            DurableFiles.forceDirectory(directory);
+            target.commit(manifest);
             return new Result(manifest, cut.pausedMillis(), leasedKeys.get());
-        } catch (IOException e) {
-            throw BackupFiles.unwritable(directory, e);
         }
     }
 
-    private Manifest.Shard writeShard(Cut cut, Cut.Point point) {
-        Path file = directory.resolve(Manifest.Shard.fileName(point.shard()));
-        try (FileChannel channel = create(file)) {
-            DataFile.Writer records = new DataFile.Writer(channel, progress);
-            Iterator<Entry> entries = cut.scan(point);
-            while (entries.hasNext()) {
-                Entry entry = entries.next();
-                if (entry.getLease().isEmpty()) {
-                    records.add(withRemainingTtl(entry, point.shardTimeMillis()));
-                } else {
-                    leasedKeys.incrementAndGet();
-                }
+    private Manifest.Shard writeShard(Cut cut, Cut.Point point, WritableByteChannel channel) throws IOException {
+        DataFile.Writer records = new DataFile.Writer(channel, progress);
+        Iterator<Entry> entries = cut.scan(point);
+        while (entries.hasNext()) {
+            Entry entry = entries.next();
+            if (entry.getLease().isEmpty()) {
+                records.add(withRemainingTtl(entry, point.shardTimeMillis()));
+            } else {
+                leasedKeys.incrementAndGet();
             }
-            RecordDigest digest = records.finish();
-            return new Manifest.Shard(point.shard(), point.range(), point.revision(), channel.size(), digest);
-        } catch (IOException e) {
-            throw BackupFiles.unwritable(file, e);
         }
+        RecordDigest digest = records.finish();
+        return new Manifest.Shard(point.shard(), point.range(), point.revision(), records.fileBytes(), digest);
     }
 
     /** A key exists until its deletion is logged, so one that is overdue is kept, with the shortest TTL. */
@@ -139,18 +106,5 @@ public final class BackupWriter {
                 : entry.toBuilder()
                         .setExpiresAt(Math.max(1, entry.getExpiresAt() - shardTimeMillis))
                         .build();
-    }
-
-    private void writeSmall(Path file, byte[] bytes) throws IOException {
-        try (FileChannel channel = create(file)) {
-            BackupFiles.write(channel, ByteBuffer.wrap(bytes));
-            channel.force(true);
-        }
-    }
-
-    private FileChannel create(Path file) throws IOException {
-        FileChannel channel = BackupFiles.create(file);
-        created.add(file);
-        return channel;
     }
 }

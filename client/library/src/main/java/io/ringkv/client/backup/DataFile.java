@@ -12,7 +12,7 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -37,16 +37,26 @@ final class DataFile {
 
     /** Appends records to a new file. Not thread-safe. */
     static final class Writer {
-        private final FileChannel channel;
+        private final WritableByteChannel channel;
         private final Progress progress;
+        private long fileBytes;
         private final LoadOp.Builder chunk = LoadOp.newBuilder();
         private int chunkBytes;
         private RecordDigest digest = RecordDigest.EMPTY;
 
-        Writer(FileChannel channel, Progress progress) throws IOException {
+        Writer(WritableByteChannel channel, Progress progress) throws IOException {
             this.channel = channel;
             this.progress = progress;
-            BackupFiles.write(channel, ByteBuffer.wrap(MAGIC));
+            write(ByteBuffer.wrap(MAGIC));
+        }
+
+        long fileBytes() {
+            return fileBytes;
+        }
+
+        private void write(ByteBuffer buffer) throws IOException {
+            fileBytes += buffer.remaining();
+            BackupFiles.write(channel, buffer);
         }
 
         void add(Entry record) throws IOException {
@@ -64,22 +74,20 @@ final class DataFile {
                 return;
             }
             byte[] payload = chunk.build().toByteArray();
-            BackupFiles.write(
-                    channel,
-                    ByteBuffer.allocate(CHUNK_HEADER_BYTES)
-                            .putInt(payload.length)
-                            .putInt(crc(payload))
-                            .flip());
-            BackupFiles.write(channel, ByteBuffer.wrap(payload));
+            write(ByteBuffer.allocate(CHUNK_HEADER_BYTES)
+                    .putInt(payload.length)
+                    .putInt(crc(payload))
+                    .flip());
+            write(ByteBuffer.wrap(payload));
             progress.add(chunk.getEntriesCount(), payload.length);
             chunk.clear();
             chunkBytes = 0;
         }
 
-        /** Writes the last chunk and fsyncs the file. */
+        /** Writes the last chunk. */
         RecordDigest finish() throws IOException {
             flush();
-            channel.force(true);
+
             return digest;
         }
     }

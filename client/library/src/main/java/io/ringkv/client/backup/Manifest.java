@@ -13,6 +13,7 @@ import io.ringkv.common.text.TextEncoding;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -51,7 +52,15 @@ public record Manifest(ClusterId cluster, int level, Instant created, String use
         return shards.stream().mapToLong(Shard::fileBytes).sum();
     }
 
-    /** The revision at which the shards of a restored cluster start. */
+    /**
+     * The revision at which the shards of a cluster start that is restored now. It rises by one each microsecond, faster
+     * than a shard writes, so it is above all revisions of an earlier restore.
+     */
+    public long restoreRevision(Instant now) {
+        return restoreRevision() + Math.max(0, ChronoUnit.MICROS.between(created, now));
+    }
+
+    /** The lowest revision at which the shards of a restored cluster may start. */
     public long restoreRevision() {
         return shards.stream().mapToLong(Shard::revision).max().orElse(0) + SKIPPED_REVISIONS;
     }

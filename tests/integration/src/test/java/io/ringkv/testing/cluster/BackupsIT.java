@@ -5,6 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.client.Backups;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.backup.BackupArchive;
+import io.ringkv.client.backup.BackupWriter;
+import io.ringkv.client.backup.Manifest;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.client.backup.Shards;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -13,7 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 final class BackupsIT {
 
     @Test
-    void aProgramTakesAndChecksABackup(@TempDir Path directory) {
+    void aProgramTakesAndChecksABackup(
+            @TempDir Path directory, @TempDir Path copy, @TempDir Path retry, @TempDir Path cut) throws IOException {
         Duration timeout = Duration.ofSeconds(60);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(
                 EmbeddedClusterOptions.ofServers(1).withManagers(1).withShards(2))) {
@@ -28,6 +38,25 @@ final class BackupsIT {
             assertThat(made.records()).isEqualTo(2);
             assertThatThrownBy(() -> Backups.create(client, directory, timeout)).hasMessageContaining("is not empty");
             assertThat(Backups.check(directory)).isEqualTo(made);
+
+            ByteArrayOutputStream pipe = new ByteArrayOutputStream();
+            Manifest streamed = BackupWriter.write(Shards.of(client), pipe, timeout, Progress.NONE)
+                    .manifest();
+            BackupArchive.extract(new ByteArrayInputStream(pipe.toByteArray()), copy);
+            assertThat(Backups.check(copy).digest()).isEqualTo(made.digest());
+            assertThatThrownBy(() -> BackupArchive.extract(
+                            new ByteArrayInputStream(pipe.toByteArray(), 0, pipe.size() / 2), cut))
+                    .hasMessageContaining("truncated");
+            assertThat(streamed.restoreRevision(streamed.created().plusSeconds(3)))
+                    .isEqualTo(streamed.restoreRevision(streamed.created().plusSeconds(2)) + 1_000_000);
+
+            // Only the marker of an interrupted backup allows deleting files, and never those of a complete backup.
+            Files.writeString(retry.resolve("shard-1.data"), "half");
+            assertThatThrownBy(() -> Backups.create(client, retry, timeout)).hasMessageContaining("is not empty");
+            Files.writeString(retry.resolve(".ringkv-unfinished"), "1");
+            assertThat(Backups.create(client, retry, timeout)).isEqualTo(Backups.check(retry));
+            Files.writeString(retry.resolve(".ringkv-unfinished"), "1");
+            assertThatThrownBy(() -> Backups.create(client, retry, timeout)).hasMessageContaining("is not empty");
         }
     }
 }

@@ -1,0 +1,78 @@
+package io.ringkv.cli.backup;
+
+import io.ringkv.cli.CliContext;
+import io.ringkv.client.backup.Backup;
+import io.ringkv.client.backup.BackupArchive;
+import io.ringkv.client.backup.Progress;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.file.DurableFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+
+/** The backup that an argument names: a directory, or for {@code -} a temporary copy of standard input. */
+public final class BackupInput implements AutoCloseable {
+    private final CliContext context;
+    private final Path directory;
+    private final boolean isCopy;
+    private final Thread cleanup = new Thread(this::deleteCopy);
+
+    public BackupInput(Path argument, CliContext context) {
+        this.context = context;
+        this.isCopy = isStream(argument);
+        if (isCopy && context.inTerminal()) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT, "Standard input is a terminal; redirect a backup to it");
+        }
+        this.directory = isCopy ? temporaryDirectory(context.environment()) : argument;
+        if (isCopy) {
+            Runtime.getRuntime().addShutdownHook(cleanup);
+        }
+    }
+
+    static boolean isStream(Path argument) {
+        return argument.toString().equals("-");
+    }
+
+    /** See {@link Backup#check}. The result can be used until this input is closed. */
+    public Backup check(Progress progress) {
+        if (isCopy) {
+            BackupArchive.extract(context.in(), directory);
+        }
+        return Backup.check(directory, progress);
+    }
+
+    /** Java ignores TMPDIR, and its default is often too small for the data, or in memory. */
+    public static Path temporaryDirectory(Map<String, String> environment) {
+        String variable = environment.getOrDefault("TMPDIR", "");
+        Path parent = Path.of(variable.isEmpty() ? System.getProperty("java.io.tmpdir") : variable);
+        try {
+            return Files.createTempDirectory(parent, "ringkv-verify-");
+        } catch (IOException e) {
+            throw RingKvException.builder(ErrorCode.DATA_DIRECTORY_UNREADABLE)
+                    .sentence("Cannot create a directory in " + parent)
+                    .cause(e)
+                    .advice("Name a writable directory with TMPDIR")
+                    .build();
+        }
+    }
+
+    private void deleteCopy() {
+        try {
+            DurableFiles.deleteTree(directory);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Override
+    public void close() {
+        if (isCopy) {
+            deleteCopy();
+            Runtime.getRuntime().removeShutdownHook(cleanup);
+        }
+    }
+}
