@@ -17,6 +17,7 @@ import io.ringkv.rpc.ShardStatus;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -30,6 +31,8 @@ final class ClusterChecks {
     private static final int PERCENT = 100;
     /** Ten times the usual time between two heartbeats. */
     private static final long HEARTBEAT_LATE_MILLIS = 5_000;
+
+    private static final Set<String> WITHOUT_HEARTBEATS = Set.of("manager disks", "replication factor");
 
     private final ClusterView view;
     private final List<ServerSuspicion> suspicions;
@@ -67,7 +70,19 @@ final class ClusterChecks {
         checks.factor();
         checks.balance();
         checks.found.addAll(HotSpotCheck.of(view));
-        return checks.found;
+        return checks.found.stream().map(checks::unlessUnknown).toList();
+    }
+
+    /** A check that has had no reports to look at has not passed. */
+    private DoctorFinding unlessUnknown(DoctorFinding finding) {
+        boolean passed = finding.severity() == DoctorFinding.Severity.OK;
+        return view.status().getComplete() || !passed || WITHOUT_HEARTBEATS.contains(finding.check())
+                ? finding
+                : DoctorFinding.warning(
+                        finding.check(),
+                        "unknown without a manager leader",
+                        "Faults of this kind go unnoticed.",
+                        "Run ringkv doctor again once a manager leads.");
     }
 
     private void managers() {
@@ -82,7 +97,7 @@ final class ClusterChecks {
                     evidence,
                     "Reads and writes continue, but replicas are not repaired or moved, and servers cannot join.",
                     "Start managers until a majority is running, with ringkv manager or " + Scripts.CLUSTER
-                            + " start ID."));
+                            + " start ID. If a majority is lost for good, see ringkv manager recover --help."));
         } else if (reachable < managers.size()) {
             int further = view.status().getManagerLossesSurvived();
             found.add(DoctorFinding.warning(

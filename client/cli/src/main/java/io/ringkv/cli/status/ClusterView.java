@@ -68,6 +68,16 @@ public final class ClusterView {
         return status;
     }
 
+    /** Returns a figure that comes from heartbeats, or null if no manager leader receives them. */
+    <T> @Nullable T ifKnown(T figure) {
+        return status.getComplete() ? figure : null;
+    }
+
+    /** Like {@link #ifKnown}, for a table. */
+    Object orUnknown(Object figure) {
+        return status.getComplete() ? figure : "unknown";
+    }
+
     String clusterId() {
         return Objects.toString(IdMessages.optionalClusterId(status.getClusterId()), "");
     }
@@ -198,7 +208,8 @@ public final class ClusterView {
     public List<String> problems() {
         List<String> problems = new ArrayList<>(ReportedLoss.problems(this));
         if (health().has(ClusterProblem.NO_MANAGER_LEADER)) {
-            problems.add("no manager leader answers: reads and writes continue, but nothing is repaired");
+            problems.add(
+                    "no manager leader answers: reads and writes continue, but nothing is repaired, and sizes and health are unknown. Start the managers; if a majority is lost for good, see ringkv manager recover --help");
         }
         if (health().has(ClusterProblem.NOT_PLACED)) {
             problems.add("the shards are not placed yet: " + servers().size() + " of " + status.getExpectedServers()

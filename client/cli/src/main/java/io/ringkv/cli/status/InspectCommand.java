@@ -71,17 +71,17 @@ public abstract class InspectCommand extends ClientCommand {
                 "maintenanceLeftMillis", server.hasMaintenanceLeftMillis() ? server.getMaintenanceLeftMillis() : null);
         object.put("heartbeatAgeMillis", server.hasHeartbeatAgeMillis() ? server.getHeartbeatAgeMillis() : null);
         object.put("replicas", view.replicaCount(server));
-        object.put("leaders", view.leaders(server));
-        object.put("keys", server.getKeys());
-        object.put("dataBytes", server.getDataBytes());
-        object.put("diskFreeBytes", server.getDiskFreeBytes());
-        object.put("diskTotalBytes", server.getDiskTotalBytes());
-        object.put("readOnly", server.getReadOnly());
+        object.put("leaders", view.ifKnown(view.leaders(server)));
+        object.put("keys", view.ifKnown(server.getKeys()));
+        object.put("dataBytes", view.ifKnown(server.getDataBytes()));
+        object.put("diskFreeBytes", view.ifKnown(server.getDiskFreeBytes()));
+        object.put("diskTotalBytes", view.ifKnown(server.getDiskTotalBytes()));
+        object.put("readOnly", view.ifKnown(server.getReadOnly()));
         Vitals vitals = server.getVitals();
         object.put("diskFullInSeconds", vitals.hasDiskFullInSeconds() ? vitals.getDiskFullInSeconds() : null);
         object.put("clockAheadMillis", vitals.hasClockAheadMillis() ? vitals.getClockAheadMillis() : null);
-        object.put("heapMaxBytes", vitals.getHeapMaxBytes());
-        object.put("heapLiveBytes", vitals.getHeapLiveBytes());
+        object.put("heapMaxBytes", view.ifKnown(vitals.getHeapMaxBytes()));
+        object.put("heapLiveBytes", view.ifKnown(vitals.getHeapLiveBytes()));
         object.put("memory", vitals.hasMemory() ? describe(vitals.getMemory()) : null);
         Build.parse(server.getVersion()).addTo(object);
         return object;
@@ -109,16 +109,16 @@ public abstract class InspectCommand extends ClientCommand {
         object.put("end", ClusterView.range(shard).endInclusive().toString());
         object.put("leader", ClusterHealth.isLed(shard) ? view.leader(shard) : null);
         object.put("replicas", view.replicaLabels(shard));
-        object.put("healthyReplicas", shard.getHealthyReplicas());
+        object.put("healthyReplicas", view.ifKnown(shard.getHealthyReplicas()));
         object.put("catchingUp", view.catchingUp(shard));
         object.put("causes", ShardCauses.of(view, shard));
         object.put("term", shard.getTerm());
         object.put("incarnation", shard.getRecord().getIncarnation());
         object.put("rangeEpoch", shard.getRecord().getRangeEpoch());
         object.put("replicaEpoch", shard.getRecord().getReplicaEpoch());
-        object.put("revision", shard.getRevision());
-        object.put("keys", shard.getKeys());
-        object.put("dataBytes", shard.getDataBytes());
+        object.put("revision", view.ifKnown(shard.getRevision()));
+        object.put("keys", view.ifKnown(shard.getKeys()));
+        object.put("dataBytes", view.ifKnown(shard.getDataBytes()));
         return object;
     }
 }

@@ -54,10 +54,10 @@ final class ServerGroups {
                                     .toList(),
                             RANGES_MAX));
             cells.add(range(servers, view::replicaCount));
-            cells.add(range(servers, view::leaders));
-            cells.add(statistics(servers, ServerStatus::getKeys).getSum());
-            cells.add(
-                    Sizes.bytes(statistics(servers, ServerStatus::getDataBytes).getSum()));
+            cells.add(view.orUnknown(range(servers, view::leaders)));
+            cells.add(view.orUnknown(statistics(servers, ServerStatus::getKeys).getSum()));
+            cells.add(view.orUnknown(
+                    Sizes.bytes(statistics(servers, ServerStatus::getDataBytes).getSum())));
             boolean isDiskKnown = servers.stream().allMatch(server -> server.getDiskTotalBytes() > 0);
             cells.add(
                     isDiskKnown

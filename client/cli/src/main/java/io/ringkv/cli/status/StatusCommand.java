@@ -154,8 +154,8 @@ public final class StatusCommand extends InspectCommand {
                 view.servers().stream().map(server -> describe(view, server)).toList());
         Map<String, @Nullable Object> shards = new LinkedHashMap<>();
         shards.put("total", view.shards().size());
-        shards.put("withLeader", view.shardsWithLeader());
-        shards.put("fullyReplicated", view.shardsFullyReplicated());
+        shards.put("withLeader", view.ifKnown(view.shardsWithLeader()));
+        shards.put("fullyReplicated", view.ifKnown(view.shardsFullyReplicated()));
         document.put("shards", shards);
         document.put("operationsPaused", view.status().getOperationsPaused());
         document.put(
@@ -178,9 +178,13 @@ public final class StatusCommand extends InspectCommand {
                         ? ", auto-split above " + Sizes.bytes(view.status().getSplitBytes())
                         : ""));
         int total = view.shards().size();
-        console.line("Shards    " + total + ": " + view.shardsWithLeader() + " with a leader, "
-                + view.shardsFullyReplicated() + " fully replicated, " + (total - view.shardsFullyReplicated())
-                + " under-replicated");
+        console.line("Shards    " + total + ": "
+                + (view.status().getComplete()
+                        ? view.shardsWithLeader() + " with a leader, "
+                                + view.shardsFullyReplicated() + " fully replicated, "
+                                + (total - view.shardsFullyReplicated())
+                                + " under-replicated"
+                        : "leaders and replication are unknown"));
         Build.summary(view).forEach(build -> console.line("Build     " + build));
         console.line("Features  level " + new FeatureLevels(view).text());
         printOperations(view, console);
@@ -253,9 +257,9 @@ public final class StatusCommand extends InspectCommand {
                     server.getServer().getClientAddress(),
                     server.hasHeartbeatAgeMillis() ? Sizes.millis(server.getHeartbeatAgeMillis()) + " ago" : "-",
                     view.replicaCount(server),
-                    view.leaders(server),
-                    server.getKeys(),
-                    Sizes.bytes(server.getDataBytes()),
+                    view.orUnknown(view.leaders(server)),
+                    view.orUnknown(server.getKeys()),
+                    view.orUnknown(Sizes.bytes(server.getDataBytes())),
                     server.getDiskTotalBytes() == 0 ? "-" : Sizes.bytes(server.getDiskFreeBytes()));
         }
         return table;
@@ -282,10 +286,10 @@ public final class StatusCommand extends InspectCommand {
                     shard.getRecord().getShard(),
                     view.leader(shard),
                     view.replicas(shard),
-                    shard.getHealthyReplicas(),
-                    shard.getKeys(),
-                    Sizes.bytes(shard.getDataBytes()),
-                    shard.getRevision());
+                    view.orUnknown(shard.getHealthyReplicas()),
+                    view.orUnknown(shard.getKeys()),
+                    view.orUnknown(Sizes.bytes(shard.getDataBytes())),
+                    view.orUnknown(shard.getRevision()));
         }
         return table;
     }

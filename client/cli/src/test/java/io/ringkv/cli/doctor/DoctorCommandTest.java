@@ -33,6 +33,20 @@ final class DoctorCommandTest {
     private final MemoryClient client = new MemoryClient();
 
     @Test
+    void saysWhatIsUnknownWithoutAManagerLeader() {
+        client.status = with(status -> status.setComplete(false));
+
+        assertThat(CommandRun.of(client, "doctor").out())
+                .containsPattern("servers +WARNING +unknown")
+                .containsPattern("disks +WARNING +unknown")
+                .contains("manager recover");
+        assertThat(CommandRun.of(client, "status").out())
+                .containsPattern("s1 .*unknown +unknown")
+                .contains("manager recover");
+        assertThat(CommandRun.of(client, "server", "list", "-o", "json").out()).containsPattern("\"keys\": ?null");
+    }
+
+    @Test
     void findsNothingWrongWithAHealthyCluster() {
         client.status = ClusterViewTest.healthy().build();
 
