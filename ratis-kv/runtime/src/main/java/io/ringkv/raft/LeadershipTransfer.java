@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,6 +22,8 @@ public final class LeadershipTransfer {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
 
     private static final long SILENCE_TIMEOUT_MIN_MILLIS = 1_000;
+
+    private static final long RETRY_MILLIS = 100;
 
     private final NanoClock clock;
 
@@ -37,6 +40,29 @@ public final class LeadershipTransfer {
     public LeadershipTransfer(NanoClock clock, long electionTimeoutMillis) {
         this.mostSilentMillis = Math.max(SILENCE_TIMEOUT_MIN_MILLIS, electionTimeoutMillis);
         this.clock = clock;
+    }
+
+    /**
+     * Like {@link #run}, but tries again while a division still leads and has a successor. In a rolling restart a successor
+     * may decline at first, and this member may win the election that follows a failed transfer.
+     */
+    public void drain(List<RaftDivision> divisions, long timeoutMillis) {
+        Deadline deadline = Deadline.afterMillis(clock, timeoutMillis);
+        run(divisions, timeoutMillis);
+        for (long retries = timeoutMillis / RETRY_MILLIS;
+                retries > 0
+                        && deadline.remainingMillis(clock) > RETRY_MILLIS
+                        && !Thread.currentThread().isInterrupted()
+                        && divisions.stream().anyMatch(this::canTransfer);
+                retries--) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MILLIS));
+            run(divisions, deadline.remainingMillis(clock));
+        }
+    }
+
+    private boolean canTransfer(RaftDivision division) {
+        return division.state().leader()
+                && !candidates(division.followers(), division.state().voters()).isEmpty();
     }
 
     /** Transfers all led divisions concurrently, and blocks until that is done or the timeout expires. */

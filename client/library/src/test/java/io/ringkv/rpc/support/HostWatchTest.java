@@ -2,7 +2,15 @@ package io.ringkv.rpc.support;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.ManagedChannel;
+import io.grpc.Server;
+import io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.StreamObserver;
 import io.ringkv.common.Await;
+import io.ringkv.rpc.ClusterGrpc;
+import io.ringkv.rpc.IdentifyRequest;
+import io.ringkv.rpc.ProcessIdentity;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
@@ -12,6 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +82,43 @@ class HostWatchTest {
         watch.refresh();
 
         assertThat(reports).containsExactly(List.of("127.0.0.5:1"), List.of(), List.of("127.0.0.5:2"), List.of());
+    }
+
+    @Test
+    void aChannelFollowsItsHostAndStaysThereWhenTheOldServerEnds() throws Exception {
+        Server old = serve("127.0.0.5", 0);
+        Server moved = serve("127.0.0.6", old.getPort());
+        names.put("s1.test", "127.0.0.5");
+        try (EventLoops loops = EventLoops.start(1, "moving")) {
+            ManagedChannel channel =
+                    Channels.open(new HostPort("s1.test", old.getPort()), loops, loops.group(), this::lookUp);
+            Supplier<String> answering = () -> ClusterGrpc.newBlockingStub(channel)
+                    .withDeadlineAfter(10, TimeUnit.SECONDS)
+                    .identify(IdentifyRequest.getDefaultInstance())
+                    .getVersion();
+            assertThat(answering.get()).isEqualTo("127.0.0.5");
+            names.put("s1.test", "127.0.0.6");
+            Await.until("the new server", () -> answering.get().equals("127.0.0.6"));
+            old.shutdown().awaitTermination();
+            assertThat(answering.get()).isEqualTo("127.0.0.6");
+            channel.shutdownNow();
+        } finally {
+            old.shutdownNow();
+            moved.shutdownNow();
+        }
+    }
+
+    private static Server serve(String ip, int port) throws IOException {
+        return NettyServerBuilder.forAddress(new InetSocketAddress(ip, port))
+                .addService(new ClusterGrpc.ClusterImplBase() {
+                    @Override
+                    public void identify(IdentifyRequest request, StreamObserver<ProcessIdentity> reply) {
+                        reply.onNext(ProcessIdentity.newBuilder().setVersion(ip).build());
+                        reply.onCompleted();
+                    }
+                })
+                .build()
+                .start();
     }
 
     private InetAddress[] lookUp(String host) throws UnknownHostException {

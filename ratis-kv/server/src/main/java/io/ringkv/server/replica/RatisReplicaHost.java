@@ -341,7 +341,7 @@ public final class RatisReplicaHost implements ReplicaHost {
 
     @Override
     public void handLeadershipAway(long timeoutMillis) {
-        transfer.run(
+        transfer.drain(
                 replicas.all().stream()
                         .flatMap(replica -> Stream.ofNullable(replica.raftDivision()))
                         .toList(),
