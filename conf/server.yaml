@@ -30,6 +30,12 @@
 # Environment: RINGKV_ADVERTISE_HOST
 #advertise-host: ""
 
+# Port of advertise-host that is mapped to the client port. Clients and all members, including this
+# one, connect to it. With 0, base-port is used.
+# Value: a whole number, 0 to 65535
+# Environment: RINGKV_ADVERTISE_PORT
+#advertise-port: 0
+
 # First of four ports: +0 for clients, +1 for other members, +2 for Raft, +3 for HTTP. With 0, free
 # ports are chosen and written to run.json.
 # Value: a whole number, 0 to 65532

@@ -95,7 +95,13 @@ final class DebugDumpCommand extends ClientCommand {
     @Override
     protected int run(RingKvClient client, Console console) throws IOException {
         ServerRecords records = new ServerRecords(
-                client.shardMap().join(), running, shard, output.prefix(), timeout(), () -> startLoops("ringkv-dump"));
+                client.shardMap().join(),
+                running,
+                shard,
+                output.prefix(),
+                timeout(),
+                () -> startLoops("ringkv-dump"),
+                clientOptions().build().endpoints());
         output.write(records, context(), console);
         return 0;
     }

@@ -48,15 +48,18 @@ final class CallGuard implements ServerInterceptor {
             return next.startCall(call, headers);
         }
         OnBehalfOf forwarded;
+        PeerIdentity direct = PeerIdentity.of(call);
+        PeerIdentity origin = direct.originOf(headers);
         try {
-            forwarded = headers.get(AuthHeaders.ON_BEHALF_OF);
+            // The header of a forwarded call is only for releases that do not know its origin.
+            forwarded = origin.equals(direct) ? headers.get(AuthHeaders.ON_BEHALF_OF) : null;
         } catch (IllegalArgumentException e) {
             return refuse(call, new RingKvException(ErrorCode.MALFORMED_FRAME, "A header of the call is malformed"));
         }
         Caller caller = new Caller(
                 access,
                 headers.get(AuthHeaders.AUTHORIZATION),
-                PeerIdentity.of(call),
+                origin,
                 call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                 forwarded);
         Context context = Context.current().withValue(Caller.KEY, caller);

@@ -40,6 +40,11 @@ public record Ports(int client, int peer, int raft) {
         return port == 0 && former.host().equals(host) ? former.port() : port;
     }
 
+    /** These ports as others see them, if the client port is mapped to another; 0 means that it is not. */
+    public Ports advertising(int mappedClient) {
+        return mappedClient == 0 ? this : new Ports(mappedClient, peer, raft);
+    }
+
     /** The addresses of these ports on a host. */
     public ProcessAddresses on(String host) {
         return new ProcessAddresses(

@@ -66,6 +66,13 @@ public final class ProcessSettings {
             "",
             "Host at which clients, servers and managers reach this process. If empty, listen-host is used.");
 
+    /** Client port under which others reach a server or node. */
+    public static final Setting<Integer> ADVERTISE_PORT = Setting.of(
+            "advertise-port",
+            SettingTypes.integer(0, 65_535),
+            0,
+            "Port of advertise-host that is mapped to the client port. Clients and all members, including this one, connect to it. With 0, base-port is used.");
+
     /** Name of the process. */
     public static final Setting<String> LABEL = Setting.of(
             "label",

@@ -280,6 +280,11 @@ public final class ManagerProcess implements AutoCloseable {
                 .withTls(runtime.tls().raft());
     }
 
+    /** The client port of a node may be mapped to another number. */
+    private int advertisedPort(Listener client) {
+        return config.ports().client() == 0 ? client.port() : config.ports().client();
+    }
+
     /** Returns the step that makes the client port serve. */
     private Runnable openPorts(Ports ports, Membership membership, NanoClock clock) {
         ExecutorService worker = new ThreadPoolExecutor(
@@ -308,7 +313,7 @@ public final class ManagerProcess implements AutoCloseable {
         address = new ManagerRecord(
                 directory.identity().id(),
                 config.label().isEmpty() ? "m" : config.label(),
-                runtime.advertised(client.port()),
+                runtime.advertised(advertisedPort(client)),
                 runtime.advertised(peer.port()),
                 runtime.advertised(raft.port()));
 
@@ -330,7 +335,7 @@ public final class ManagerProcess implements AutoCloseable {
                         .bindService(),
                 discovery.bindService(),
                 new AdminService(control, members, rules, startAnswerThread(), channels).bindService()));
-        attend(membership, addresses, worker, client.port());
+        attend(membership, addresses, worker, advertisedPort(client));
         if (node == null) {
             services.addAll(List.of(cluster.bindService(), runtime.health().bindService(loops)));
             return () -> client.serve(access().guard(services.toArray(ServerServiceDefinition[]::new)));

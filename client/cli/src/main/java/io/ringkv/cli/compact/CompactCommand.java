@@ -7,6 +7,7 @@ import io.ringkv.cli.output.ProgressLine;
 import io.ringkv.cli.output.Sizes;
 import io.ringkv.cli.output.Table;
 import io.ringkv.cli.status.LabelOrder;
+import io.ringkv.cli.status.MemberChannels;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.ExitCode;
@@ -102,7 +103,8 @@ public final class CompactCommand extends ClientCommand {
         ProgressLine progress = new ProgressLine(context().errTerminal(), console::draw);
         long total = servers.stream().mapToLong(ServerCompaction::replicas).sum();
         try (EventLoops loops = startLoops("ringkv-compact");
-                ChannelCache channels = new ChannelCache(loops, 1)) {
+                ChannelCache channels =
+                        MemberChannels.open(loops, 1, clientOptions().build().endpoints())) {
             long done = 0;
             for (ServerCompaction each : servers) {
                 long before = done;

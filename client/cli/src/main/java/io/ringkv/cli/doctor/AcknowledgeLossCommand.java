@@ -3,6 +3,7 @@ package io.ringkv.cli.doctor;
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.status.ClusterView;
+import io.ringkv.cli.status.MemberChannels;
 import io.ringkv.cli.status.ReportedLoss;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.client.RingKvClient;
@@ -51,7 +52,8 @@ public final class AcknowledgeLossCommand extends ClientCommand {
                 .filter(reported -> shard == null || reported.loss().getShard() == shard)
                 .toList();
         try (EventLoops loops = startLoops("ringkv-acknowledge");
-                ChannelCache channels = new ChannelCache(loops, 1)) {
+                ChannelCache channels =
+                        MemberChannels.open(loops, 1, clientOptions().build().endpoints())) {
             for (ReportedLoss loss : losses) {
                 acknowledge(loss, channels);
                 if (!console.json()) {

@@ -7,6 +7,7 @@ import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.Table;
 import io.ringkv.cli.status.InspectCommand;
 import io.ringkv.cli.status.LabelOrder;
+import io.ringkv.cli.status.MemberChannels;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.replica.KeyReplica;
@@ -51,7 +52,10 @@ public final class ReplicasCommand extends ClientCommand {
         List<KeyReplica> replicas;
         try (EventLoops loops = startLoops("ringkv-replicas");
                 // During a move a shard has one more voter.
-                ChannelCache channels = new ChannelCache(loops, Limits.MAX_REPLICATION_FACTOR + 1)) {
+                ChannelCache channels = MemberChannels.open(
+                        loops,
+                        Limits.MAX_REPLICATION_FACTOR + 1,
+                        clientOptions().build().endpoints())) {
             ReplicaReader reader = new ReplicaReader(channels, client.shardMap().join(), timeout());
             document.put("shard", reader.shardOf(keyBytes).id().value());
             replicas = reader.lookUp(keyBytes).join().stream()

@@ -1,6 +1,7 @@
 package io.ringkv.cli.replica;
 
 import com.google.protobuf.ByteString;
+import io.ringkv.cli.status.MemberChannels;
 import io.ringkv.cli.transfer.ExportOutput;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.replica.ReplicaReader;
@@ -16,6 +17,7 @@ import io.ringkv.rpc.ScanOp;
 import io.ringkv.rpc.ScanResult;
 import io.ringkv.rpc.support.ChannelCache;
 import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.HostPort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -36,6 +38,7 @@ public final class ServerRecords implements ExportOutput.Source {
     private final ScanOp firstPage;
     private final Duration timeout;
     private final Supplier<EventLoops> starting;
+    private final List<HostPort> endpoints;
 
     /**
      * @param name label or id of the server
@@ -49,7 +52,9 @@ public final class ServerRecords implements ExportOutput.Source {
             @Nullable Integer shard,
             Bytes prefix,
             Duration timeout,
-            Supplier<EventLoops> starting) {
+            Supplier<EventLoops> starting,
+            List<HostPort> endpoints) {
+        this.endpoints = endpoints;
         this.starting = starting;
         this.map = map;
         this.timeout = timeout;
@@ -80,7 +85,7 @@ public final class ServerRecords implements ExportOutput.Source {
     @Override
     public void read(ExportOutput.Sink sink) throws IOException {
         try (EventLoops loops = starting.get();
-                ChannelCache channels = new ChannelCache(loops, 1)) {
+                ChannelCache channels = MemberChannels.open(loops, 1, endpoints)) {
             ReplicaReader reader = new ReplicaReader(channels, map, timeout);
             Queue<Cursor> cursors = new PriorityQueue<>(
                     Comparator.comparing(Cursor::key, ByteString.unsignedLexicographicalComparator()));

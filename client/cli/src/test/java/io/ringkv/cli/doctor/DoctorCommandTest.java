@@ -43,7 +43,7 @@ final class DoctorCommandTest {
         assertThat(CommandRun.of(client, "status").out())
                 .containsPattern("s1 .*unknown +unknown")
                 .contains("manager recover");
-        assertThat(CommandRun.of(client, "server", "list", "-o", "json").out()).containsPattern("\"keys\": ?null");
+        assertThat(CommandRun.of(client, "server", "list", "-o", "json").out()).containsPattern("\"keys\" : null");
     }
 
     @Test

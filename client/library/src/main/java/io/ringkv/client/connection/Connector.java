@@ -2,6 +2,7 @@ package io.ringkv.client.connection;
 
 import io.grpc.ManagedChannel;
 import io.ringkv.rpc.support.HostPort;
+import java.util.Optional;
 
 /** Creates channels whose callbacks run on the client's event loop. */
 @FunctionalInterface
@@ -9,4 +10,9 @@ public interface Connector {
 
     /** A channel to the address; it connects with its first call. The caller shuts it down. */
     ManagedChannel open(HostPort address);
+
+    /** A channel to the address through another member; empty if no other can be asked. */
+    default Optional<ManagedChannel> openForwarded(HostPort address) {
+        return Optional.empty();
+    }
 }

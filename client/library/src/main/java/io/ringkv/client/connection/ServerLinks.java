@@ -29,6 +29,9 @@ import org.slf4j.LoggerFactory;
  * <p>A refused connection costs a request almost nothing, but a frozen or partitioned server costs it the whole idle
  * timeout. An unresponsive server is therefore probed in the background and is not usable until it replies.
  *
+ * <p>A server that has never answered at its own address is also tried through another member, which forwards. Its own
+ * address is then probed in the background, and used once it works.
+ *
  * <p>Runs on the client's event loop.
  */
 public final class ServerLinks implements Transport {
@@ -44,6 +47,8 @@ public final class ServerLinks implements Transport {
     private static final int WELCOME_DOUBLINGS_MAX = 3;
     /** The welcome timeout as a multiple of the fastest welcome so far: other servers may be further away. */
     private static final int WELCOME_TIMEOUT_FACTOR = 3;
+
+    private static final long DIRECT_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ClientLoop loop;
     private final Connector connector;
@@ -191,6 +196,16 @@ public final class ServerLinks implements Transport {
         private int failures;
         private boolean unresponsive;
         private @Nullable RingKvException rejection;
+        private boolean wasReachedDirectly;
+        private boolean isWelcomed;
+        private @Nullable Connection directProbe;
+        private long probedAtNanos;
+
+        /** The channel of the next connection, if that is to be forwarded. */
+        private @Nullable ManagedChannel forwarded;
+
+        /** Why the server's own address failed; null unless the link is forwarded. */
+        private @Nullable RingKvException directFailure;
 
         Link(ServerId server, String address) {
             this.server = server;
@@ -211,6 +226,7 @@ public final class ServerLinks implements Transport {
         }
 
         void tick(long nowNanos) {
+            probeDirectly(nowNanos);
             if (connection != null) {
                 connection.tick(nowNanos);
                 // A tick ends a connection only on an idle timeout.
@@ -223,16 +239,36 @@ public final class ServerLinks implements Transport {
             }
         }
 
+        private void probeDirectly(long nowNanos) {
+            ClusterId of = cluster;
+            if (directProbe != null) {
+                directProbe.tick(nowNanos);
+            } else if (of != null
+                    && connection != null
+                    && directFailure != null
+                    && nowNanos - probedAtNanos >= DIRECT_PROBE_NANOS) {
+                probedAtNanos = nowNanos;
+                directProbe = connectionOn(connector.open(HostPort.parse(address)), of);
+                directProbe.probe();
+            }
+        }
+
+        private Connection connectionOn(ManagedChannel channel, ClusterId of) {
+            return new Connection(channel, server, (on, arriving, owner) -> openStream(on, of, arriving, owner), this);
+        }
+
         private void open() {
             ClusterId of = cluster;
             if (of == null) {
                 return;
             }
             try {
-                ManagedChannel channel = connector.open(HostPort.parse(address));
+                ManagedChannel channel = forwarded != null ? forwarded : connector.open(HostPort.parse(address));
+                forwarded = null;
+                isWelcomed = false;
                 openedAtNanos = loop.clock().nanos();
-                connection = new Connection(
-                        channel, server, (on, arriving, owner) -> openStream(on, of, arriving, owner), this);
+                probedAtNanos = openedAtNanos;
+                connection = connectionOn(channel, of);
                 startTicking();
             } catch (RingKvException e) {
                 failed(e);
@@ -256,6 +292,18 @@ public final class ServerLinks implements Transport {
 
         @Override
         public void opened(Connection opened) {
+            if (opened == directProbe) {
+                Connection replaced = connection;
+                connection = opened;
+                directProbe = null;
+                directFailure = null;
+                if (replaced != null) {
+                    replaced.end(new RingKvException(
+                            ErrorCode.CONNECTION_LOST, "The client now reaches the server directly"));
+                }
+            }
+            isWelcomed = true;
+            wasReachedDirectly |= directFailure == null;
             failures = 0;
             rejection = null;
             unresponsive = false;
@@ -272,13 +320,34 @@ public final class ServerLinks implements Transport {
 
         @Override
         public void ended(Connection ended, RingKvException reason) {
-            if (connection == ended) {
-                connection = null;
-            }
             toFlush.remove(ended);
-            if (!closed) {
-                failed(reason);
+            if (ended == directProbe) {
+                directProbe = null;
             }
+            if (ended != connection) {
+                return;
+            }
+            connection = null;
+            if (directProbe != null) {
+                directProbe.close();
+            }
+            if (!closed) {
+                chooseNextRoute(reason);
+            }
+        }
+
+        private void chooseNextRoute(RingKvException reason) {
+            RingKvException direct = directFailure;
+            if (direct == null && !wasReachedDirectly) {
+                forwarded = connector.openForwarded(HostPort.parse(address)).orElse(null);
+                if (forwarded != null) {
+                    directFailure = reason;
+                    return;
+                }
+            }
+            directFailure = null;
+            // A member that cannot forward says nothing about this server, unless it refuses the credentials.
+            failed(direct == null || isWelcomed || reason.family() == ErrorFamily.FORBIDDEN ? reason : direct);
         }
 
         private void failed(RingKvException reason) {
@@ -301,6 +370,9 @@ public final class ServerLinks implements Transport {
             unresponsive = false;
             if (connection != null) {
                 connection.close();
+            }
+            if (forwarded != null) {
+                forwarded.shutdownNow();
             }
         }
     }

@@ -103,6 +103,11 @@ public final class MapSubscription implements MapRefresher {
         return Optional.ofNullable(watch).map(present -> present.channel);
     }
 
+    /** The address of the process subscribed to, once it has answered. */
+    public Optional<HostPort> reachable() {
+        return Optional.ofNullable(watch).filter(present -> present.mapKnown).map(present -> present.endpoint);
+    }
+
     /** Drops the current process and subscribes to the next one. */
     public void abandon(RingKvException reason) {
         if (watch != null) {

@@ -31,6 +31,8 @@ import io.ringkv.rpc.OnBehalfOf;
 import io.ringkv.rpc.support.AuthHeaders;
 import io.ringkv.rpc.support.Channels;
 import io.ringkv.rpc.support.EventLoops;
+import io.ringkv.rpc.support.Forwarding;
+import io.ringkv.rpc.support.HostPort;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -83,7 +85,22 @@ public final class ClientCore {
         EventLoops signedIn = options.credentials()
                 .map(credentials -> loops.withAuthorization(credentials::authorization))
                 .orElse(loops);
-        Connector connector = address -> Channels.open(address, signedIn, thread);
+        Connector connector = new Connector() {
+            @Override
+            public ManagedChannel open(HostPort address) {
+                return Channels.open(address, signedIn, thread);
+            }
+
+            @Override
+            public Optional<ManagedChannel> openForwarded(HostPort address) {
+                // The application has said that it can reach its endpoints.
+                return subscription
+                        .reachable()
+                        .filter(via ->
+                                !via.equals(address) && !options.endpoints().contains(address))
+                        .map(via -> Channels.open(via, signedIn.withInterceptor(Forwarding.to(address)), thread));
+            }
+        };
         this.links = new ServerLinks(
                 loop,
                 connector,

@@ -54,7 +54,7 @@ public final class AuthHeaders {
         });
     }
 
-    private static ClientInterceptor editing(Consumer<Metadata> edit) {
+    static ClientInterceptor editing(Consumer<Metadata> edit) {
         return new ClientInterceptor() {
             @Override
             public <Q, P> ClientCall<Q, P> interceptCall(

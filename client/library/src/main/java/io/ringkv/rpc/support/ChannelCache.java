@@ -4,6 +4,8 @@ import io.grpc.ManagedChannel;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
 
 /** An LRU cache of open gRPC channels, by address. Thread-safe. */
 public final class ChannelCache implements AutoCloseable {
@@ -11,6 +13,7 @@ public final class ChannelCache implements AutoCloseable {
     private final EventLoops loops;
     private final int channelsMax;
     private final Map<HostPort, ReconnectingChannel> channels = new LinkedHashMap<>(16, 0.75f, true);
+    private final Function<HostPort, Optional<HostPort>> forwarder;
     private boolean closed;
 
     /**
@@ -19,6 +22,12 @@ public final class ChannelCache implements AutoCloseable {
      * @param channelsMax how many connections to keep
      */
     public ChannelCache(EventLoops loops, int channelsMax) {
+        this(loops, channelsMax, address -> Optional.empty());
+    }
+
+    /** @param forwarder returns the member that is to forward the calls for an address; empty to connect directly */
+    public ChannelCache(EventLoops loops, int channelsMax, Function<HostPort, Optional<HostPort>> forwarder) {
+        this.forwarder = forwarder;
         this.loops = loops;
         this.channelsMax = channelsMax;
     }
@@ -35,7 +44,12 @@ public final class ChannelCache implements AutoCloseable {
         }
         ReconnectingChannel channel = channels.get(address);
         if (channel == null) {
-            channel = new ReconnectingChannel(address, loops, loops.group(), 0);
+            Optional<HostPort> via = forwarder.apply(address);
+            channel = new ReconnectingChannel(
+                    via.orElse(address),
+                    via.isEmpty() ? loops : loops.withInterceptor(Forwarding.to(address)),
+                    loops.group(),
+                    0);
             channels.put(address, channel);
             Iterator<ReconnectingChannel> eldestFirst = channels.values().iterator();
             while (channels.size() > channelsMax) {

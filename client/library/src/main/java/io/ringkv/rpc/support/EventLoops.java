@@ -13,6 +13,7 @@ import io.netty.util.concurrent.Future;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,15 @@ public final class EventLoops implements AutoCloseable {
      */
     public EventLoops withAuthorization(Supplier<@Nullable String> authorization) {
         return new EventLoops(group, connections, tls, List.of(AuthHeaders.authorizing(authorization)));
+    }
+
+    /** Returns the same loops with one more interceptor on their channels. */
+    public EventLoops withInterceptor(ClientInterceptor added) {
+        return new EventLoops(
+                group,
+                connections,
+                tls,
+                Stream.concat(interceptors.stream(), Stream.of(added)).toList());
     }
 
     List<ClientInterceptor> interceptors() {

@@ -141,8 +141,10 @@ public final class ProcessRuntime<I> {
     }
 
     public Listener listenForClients(int port, int messageBytesMax) {
-        return closing.add(
+        Listener listener = closing.add(
                 Listener.listen("client", config.listenHost(), port, messageBytesMax, loops, tls::secureClientPort));
+        listener.fallBackTo(new CallForwarder(maps, access, loops)::lookup);
+        return listener;
     }
 
     public Listener listenForPeers(int port, int messageBytesMax, EventLoops peerLoops) {

@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -130,6 +131,11 @@ public final class Listener implements AutoCloseable {
         return registry.hasRefusedDiscovery;
     }
 
+    /** Sets where a method is looked up that none of the services has. */
+    public void fallBackTo(Function<String, @Nullable ServerMethodDefinition<?, ?>> lookup) {
+        registry.fallback = lookup;
+    }
+
     /** The port it listens on. */
     public int port() {
         return server.getPort();
@@ -169,6 +175,7 @@ public final class Listener implements AutoCloseable {
         private volatile @Nullable Map<String, ServerMethodDefinition<?, ?>> methods;
 
         private volatile boolean hasRefusedDiscovery;
+        private volatile Function<String, @Nullable ServerMethodDefinition<?, ?>> fallback = name -> null;
 
         void serve(List<ServerServiceDefinition> services) {
             Map<String, ServerMethodDefinition<?, ?>> all = new HashMap<>();
@@ -186,7 +193,8 @@ public final class Listener implements AutoCloseable {
             if (known == null && methodName.startsWith(DiscoveryGrpc.SERVICE_NAME)) {
                 hasRefusedDiscovery = true;
             }
-            return known == null ? refusing(methodName) : known.get(methodName);
+            ServerMethodDefinition<?, ?> method = known == null ? refusing(methodName) : known.get(methodName);
+            return method == null ? fallback.apply(methodName) : method;
         }
 
         private static ServerMethodDefinition<byte[], byte[]> refusing(String methodName) {

@@ -1,7 +1,10 @@
 package io.ringkv.process.tls;
 
 import io.grpc.Grpc;
+import io.grpc.Metadata;
 import io.grpc.ServerCall;
+import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,8 @@ public record PeerIdentity(
     private static final PeerIdentity PLAINTEXT = new PeerIdentity(false, false, null);
     private static final PeerIdentity ANONYMOUS = new PeerIdentity(true, false, null);
     private static final String SESSION_KEY = PeerIdentity.class.getName();
+    private static final Metadata.Key<byte[]> FORWARDED_NAME =
+            Metadata.Key.of("ringkv-forwarded-name-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
     /** The peer of a connection whose handshake is complete. The session of a plaintext connection is null. */
     public static PeerIdentity of(@Nullable SSLSession session) {
@@ -31,6 +36,23 @@ public record PeerIdentity(
     /** The caller. */
     public static PeerIdentity of(ServerCall<?, ?> call) {
         return of(call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
+    }
+
+    /** Adds what makes the receiver of a forwarded call see this peer in place of the member that forwards. */
+    public void forwardIn(Metadata headers) {
+        if (!member) {
+            headers.put(
+                    FORWARDED_NAME, Objects.requireNonNullElse(commonName, "").getBytes(StandardCharsets.UTF_8));
+        }
+    }
+
+    /** The original peer of a call that this peer has sent. Only a member is believed. */
+    public PeerIdentity originOf(Metadata headers) {
+        byte[] name = member ? headers.get(FORWARDED_NAME) : null;
+        return name == null
+                ? this
+                : new PeerIdentity(
+                        encrypted, false, name.length == 0 ? null : new String(name, StandardCharsets.UTF_8));
     }
 
     /** Makes this the peer of a session. The port does so after the handshake, before it reads a request. */

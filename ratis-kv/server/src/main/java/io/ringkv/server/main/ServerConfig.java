@@ -1,5 +1,7 @@
 package io.ringkv.server.main;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.LimitChecks;
 import io.ringkv.gateway.GatewayConfig;
 import io.ringkv.gateway.process.ProcessConfig;
@@ -32,6 +34,7 @@ import java.util.function.Supplier;
  * @param zone failure domain, may be empty
  * @param listenHost address to listen on
  * @param advertiseHost host under which other processes reach this server
+ * @param advertisePort client port under which they reach it; 0 for the one it listens on
  * @param basePort first port; 0 picks free ports
  * @param electionTimeoutMinMillis lower bound of the election timeout
  * @param electionTimeoutMaxMillis upper bound of the election timeout
@@ -59,6 +62,7 @@ public record ServerConfig(
         String zone,
         String listenHost,
         String advertiseHost,
+        int advertisePort,
         int basePort,
         int electionTimeoutMinMillis,
         int electionTimeoutMaxMillis,
@@ -103,6 +107,10 @@ public record ServerConfig(
             LimitChecks.checkLabel(label);
         }
         ProcessSettings.checkReachable("server", advertiseHost);
+        if (advertisePort != 0 && basePort == 0) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_CONFIG_VALUE, "advertise-port needs a fixed base-port, but that is 0");
+        }
     }
 
     /** The former name of {@link #frontend()}, kept for source compatibility. */
@@ -148,6 +156,7 @@ public record ServerConfig(
                 config.get(ServerSettings.ZONE),
                 config.get(ProcessSettings.LISTEN_HOST),
                 ProcessSettings.advertiseHost(config),
+                config.get(ProcessSettings.ADVERTISE_PORT),
                 config.get(ServerSettings.BASE_PORT),
                 (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MIN).toMillis(),
                 (int) config.get(ProcessSettings.ELECTION_TIMEOUT_MAX).toMillis(),

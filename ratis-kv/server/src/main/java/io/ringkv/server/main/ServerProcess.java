@@ -169,7 +169,10 @@ public final class ServerProcess implements AutoCloseable {
         ProcessAddresses former = identity.addresses();
         Ports ports = config.process().ports().keeping(config.advertiseHost(), former);
         boolean hasMoved = runtime.checkAddress(
-                ports, former, "Server " + identity.label(), identity.id().value());
+                ports.advertising(config.advertisePort()),
+                former,
+                "Server " + identity.label(),
+                identity.id().value());
         EventLoops loops = runtime.loops();
         EventLoop loop = loops.next();
         // Separate from the clients, so that their load does not delay heartbeats.
@@ -181,7 +184,9 @@ public final class ServerProcess implements AutoCloseable {
         this.writeBuffers = new WriteBufferBudget(config.writeBufferBytes());
         this.readCache = config.cache().create();
         this.host = startReplicas(identity, ports.raft());
-        this.addresses = new Ports(clientListener.port(), peerListener.port(), host.port()).on(config.advertiseHost());
+        this.addresses = new Ports(clientListener.port(), peerListener.port(), host.port())
+                .advertising(config.advertisePort())
+                .on(config.advertiseHost());
         PeerAddresses peerAddresses = new PeerAddresses(
                 identity.id(), addresses, hasMoved, host.node().addresses());
         maps.addListener(() -> maps.current().ifPresent(peerAddresses::update));

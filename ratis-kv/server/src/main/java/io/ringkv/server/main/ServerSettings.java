@@ -308,6 +308,7 @@ public final class ServerSettings {
             JOIN,
             ProcessSettings.LISTEN_HOST,
             ProcessSettings.ADVERTISE_HOST,
+            ProcessSettings.ADVERTISE_PORT,
             BASE_PORT,
             ZONE,
             ProcessSettings.ELECTION_TIMEOUT_MIN,
