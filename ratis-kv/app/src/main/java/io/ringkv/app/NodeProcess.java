@@ -8,6 +8,7 @@ import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerFormatCheck;
 import io.ringkv.manager.main.ManagerProcess;
 import io.ringkv.process.config.Config;
+import io.ringkv.rpc.support.HostPort;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +39,7 @@ final class NodeProcess implements RunningProcess {
         try {
             NodeHost host = server.asHost();
             ManagerConfig hosted = manager.withPorts(
-                    host.clientPort().port(),
+                    HostPort.parse(server.addresses().client()).port(),
                     manager.ports().peer(),
                     manager.ports().raft());
             FormationSettings formation = settings.formation(host.clientAddress());

@@ -7,7 +7,6 @@ import io.ringkv.manager.bootstrap.FormationSettings;
 import io.ringkv.manager.main.ManagerConfig;
 import io.ringkv.manager.main.ManagerSettings;
 import io.ringkv.manager.state.ClusterSettings;
-import io.ringkv.process.Ports;
 import io.ringkv.process.ProcessSettings;
 import io.ringkv.process.config.ByteSize;
 import io.ringkv.process.config.Config;
@@ -188,11 +187,7 @@ final class NodeSettings {
                 ProcessSettings.EVENT_LOOP_THREADS.key(),
                 "1");
         ManagerConfig manager = ManagerSettings.configOf(part(ManagerSettings.all(), own));
-        // The server binds the client port, so the manager needs only its advertised number.
-        int client = Ports.from(port)
-                .advertising(config.get(ProcessSettings.ADVERTISE_PORT))
-                .client();
-        return port == 0 ? manager : manager.withPorts(client, port + MANAGER_PEER_OFFSET, port + MANAGER_RAFT_OFFSET);
+        return port == 0 ? manager : manager.withPorts(port, port + MANAGER_PEER_OFFSET, port + MANAGER_RAFT_OFFSET);
     }
 
     private Config part(Settings settings, Map<String, String> own) {

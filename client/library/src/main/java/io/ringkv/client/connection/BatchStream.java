@@ -118,6 +118,10 @@ final class BatchStream {
         BatchStream stream =
                 new BatchStream(channel, server, settings, welcomeMillisMax, arriving, clock, owner, metrics);
         stream.call.start(stream.new Listener(loop, cluster), new Metadata());
+        if (stream.ended) {
+            // The call has failed at once, and sending on it would throw.
+            return stream;
+        }
         stream.call.sendMessage(ClientFrame.newBuilder()
                 .setHello(Hello.newBuilder()
                         .setClusterId(IdMessages.toBytes(cluster))

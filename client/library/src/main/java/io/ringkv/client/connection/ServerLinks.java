@@ -347,7 +347,13 @@ public final class ServerLinks implements Transport {
             }
             directFailure = null;
             // A member that cannot forward says nothing about this server, unless it refuses the credentials.
-            failed(direct == null || isWelcomed || reason.family() == ErrorFamily.FORBIDDEN ? reason : direct);
+            if (reason.getCause() instanceof RingKvException refusal
+                    && direct != null
+                    && refusal.family() == ErrorFamily.FORBIDDEN) {
+                failed(refusal);
+            } else {
+                failed(direct == null || isWelcomed || reason.family() == ErrorFamily.FORBIDDEN ? reason : direct);
+            }
         }
 
         private void failed(RingKvException reason) {

@@ -28,7 +28,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -98,8 +97,12 @@ final class ForwardingIT {
             public <Q, P> ClientCall<Q, P> interceptCall(
                     MethodDescriptor<Q, P> method, CallOptions options, Channel next) {
                 return next.newCall(
-                        method,
-                        next.authority().equals(address) ? options : options.withDeadlineAfter(-1, TimeUnit.SECONDS));
+                        next.authority().equals(address)
+                                ? method
+                                : method.toBuilder()
+                                        .setFullMethodName("unreachable/Server")
+                                        .build(),
+                        options);
             }
         };
     }
