@@ -34,7 +34,7 @@ public record ProcessCpu(List<Long> pids) {
     static ProcessCpu ofServersIn(Path directory) throws IOException {
         List<Long> pids = new ArrayList<>();
         try (Stream<Path> children = Files.list(directory)) {
-            children.filter(child -> String.valueOf(child.getFileName()).matches("[sp]\\d+"))
+            children.filter(child -> String.valueOf(child.getFileName()).matches("[nsp]\\d+"))
                     .sorted()
                     .forEach(child -> MemberProcess.running(child).ifPresent(pids::add));
         }

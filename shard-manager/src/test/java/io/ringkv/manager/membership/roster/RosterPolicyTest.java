@@ -7,6 +7,7 @@ import static io.ringkv.manager.membership.roster.Rosters.withSilent;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.id.ManagerId;
+import io.ringkv.common.shardmap.ManagerRecord;
 import io.ringkv.manager.membership.roster.RosterPolicy.ProposedChange;
 import java.util.HashMap;
 import java.util.List;
@@ -45,6 +46,20 @@ class RosterPolicyTest {
         }
         assertThat(policy.next(Rosters.m123(4), withSilent(seen(1, 2, 3), 2), watch, standby -> true))
                 .isNull();
+    }
+
+    @Test
+    void doesNotWaitThatLongForAMemberWhoseAddressAStandbyHas() {
+        MissedHeartbeatTracker watch = new MissedHeartbeatTracker(200, 2_000);
+        for (int i = 0; i < 30; i++) {
+            watch.tick(200, Map.of(id(2), 5_000L));
+        }
+        var lost = records(2).get(0);
+        ManagerRoster roster = Rosters.m123()
+                .withStandby(
+                        new ManagerRecord(id(4), "m4", lost.clientAddress(), lost.peerAddress(), lost.raftAddress()));
+
+        assertThat(policy.down(roster, watch)).containsExactly(lost);
     }
 
     @Test

@@ -237,6 +237,7 @@ final class AccessMatrixIT {
             "version",
             "completion",
             "dev",
+            "node",
             "servers",
             "lab",
             "bench",
