@@ -40,7 +40,7 @@ measure_start() { # nodes or processes
   sleep $IDLE_SECONDS
   for pid in "${started[@]}"; do files+=("/proc/$pid/status"); done
   echo "$1 $millis $(awk '/^VmRSS/ { sum += $2 } END { print sum }' "${files[@]}")" >>"$out/starts.txt"
-  { kill -KILL "${started[@]}"; wait; } 2>/dev/null
+  { kill -KILL "${started[@]}"; wait "${started[@]}" || true; wait; } 2>/dev/null
   rm -rf "$data"
 }
 
