@@ -88,16 +88,19 @@ final class Calls implements ShardCalls {
     }
 
     /** Sends each shard an operation that names its range, and starts again if a range has changed. */
+    <T> CompletableFuture<List<T>> onEveryShard(
+            OperationType type, Function<TokenRange, MessageLite> bodies, Duration timeout, Replies.Reader<T> reader) {
+        Function<ShardRecord, CompletableFuture<T>> send = shard ->
+                succeed(type, bodies.apply(shard.range()), shard.range().endInclusive(), timeout, reader);
+        return acrossSplits(
+                timeout,
+                () -> withMap(
+                        timeout, map -> all(map.shards().stream().map(send).toList())));
+    }
+
     CompletableFuture<Void> onEveryShard(
             OperationType type, Function<TokenRange, MessageLite> bodies, Duration timeout) {
-        Function<ShardRecord, CompletableFuture<Reply>> send = shard -> succeed(
-                type, bodies.apply(shard.range()), shard.range().endInclusive(), timeout, (reply, record) -> reply);
-        return acrossSplits(
-                        timeout,
-                        () -> withMap(
-                                timeout,
-                                map -> all(map.shards().stream().map(send).toList())))
-                .thenAccept(replies -> {});
+        return onEveryShard(type, bodies, timeout, (reply, shard) -> reply).thenAccept(replies -> {});
     }
 
     /** Sends an operation to the leader that owns a token, and fails unless the reply is OK. */

@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -133,6 +134,24 @@ public final class Leases {
             statuses(page).forEach(found::add);
             return page.getNext().isEmpty() ? Calls.done(found) : list(shard, page.getNext(), found);
         });
+    }
+
+    /** Lists the readable keys that have a lease, such as locks. It is an overview, with at most 1000 keys of each shard. */
+    public CompletableFuture<Map<Bytes, LeaseId>> attachedKeys() {
+        return calls.onEveryShard(
+                        OperationType.OPERATION_TYPE_LEASES,
+                        range -> LeasesOp.newBuilder()
+                                .setAttachedKeys(true)
+                                .setRange(ShardMapMessages.toMessage(range))
+                                .build(),
+                        requestTimeout,
+                        (reply, shard) ->
+                                LeasesResult.parseFrom(reply.getBody()).getAttachedList())
+                .thenApply(shards -> shards.stream()
+                        .flatMap(List::stream)
+                        .collect(Collectors.toMap(
+                                entry -> Bytes.wrap(entry.getKey().toByteArray()),
+                                entry -> LeaseId.of(entry.getLease()))));
     }
 
     private CompletableFuture<LeasesResult> read(LeasesOp operation, Token token) {

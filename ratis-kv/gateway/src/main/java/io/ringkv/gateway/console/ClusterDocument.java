@@ -96,11 +96,20 @@ final class ClusterDocument {
             tree.put(
                     "traffic",
                     Map.of(
-                            "uptimeMillis", traffic.getUptimeMillis(),
-                            "reads", traffic.getReadsList(),
-                            "writes", traffic.getWritesList(),
-                            "fsyncs", traffic.getFsyncsList(),
-                            "failed", traffic.getFailed()));
+                            "uptimeMillis",
+                            traffic.getUptimeMillis(),
+                            "reads",
+                            traffic.getReadsList(),
+                            "writes",
+                            traffic.getWritesList(),
+                            "fsyncs",
+                            traffic.getFsyncsList(),
+                            "failed",
+                            traffic.getFailed(),
+                            "cacheHits",
+                            traffic.getCacheHits(),
+                            "cacheMisses",
+                            traffic.getCacheMisses()));
         }
         return tree;
     }
@@ -118,14 +127,24 @@ final class ClusterDocument {
                 .map(replica -> label(replica.getServerId()))
                 .toList();
         return Map.of(
-                "id", shard.getRecord().getShard(),
-                "start", position(new Token(range.startExclusive().bits() + 1)),
-                "size", range.fraction(),
-                "leader", label(shard.getLeader()),
-                "keys", shard.getKeys(),
-                "dataBytes", shard.getDataBytes(),
-                "replicas", replicas,
-                "unhealthy", unhealthy);
+                "id",
+                shard.getRecord().getShard(),
+                "start",
+                position(new Token(range.startExclusive().bits() + 1)),
+                "size",
+                range.fraction(),
+                "leader",
+                label(shard.getLeader()),
+                "keys",
+                shard.getKeys(),
+                "dataBytes",
+                shard.getDataBytes(),
+                "replicas",
+                replicas,
+                "unhealthy",
+                unhealthy,
+                "requests",
+                shard.getRequests());
     }
 
     private Map<String, Object> operation(OperationStatus operation) {

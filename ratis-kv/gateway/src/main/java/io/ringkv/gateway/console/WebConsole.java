@@ -29,8 +29,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Serves the web console: its files, and the two JSON documents that it reads. The documents are not API; {@code api.js}
- * describes them. The console changes nothing. Confined to the gateway's event loop.
+ * Serves the web console: its files, and the JSON documents that it uses. The documents are not API; {@code api.js}
+ * describes them.  Confined to the gateway's event loop.
  */
 public final class WebConsole {
 
@@ -45,13 +45,17 @@ public final class WebConsole {
             "colors.js",
             "console.css",
             "dom.js",
+            "editor.js",
             "format.js",
             "icon.svg",
+            "keys.js",
+            "leases.js",
             "lookup.js",
             "main.js",
             "members.js",
             "rates.js",
             "ring.js",
+            "shards.js",
             "signin.js");
 
     private static final Map<String, String> TYPES = Map.of(
@@ -84,6 +88,7 @@ public final class WebConsole {
         FILES.forEach(name -> routes.getPublic("/console/" + name, request -> file(name)));
         routes.add("GET", "/console/cluster", console::status);
         routes.add("GET", "/console/key", console::key);
+        KeyRoutes.addTo(routes);
     }
 
     private static Response file(String name) {

@@ -7,6 +7,7 @@ import io.ringkv.gateway.net.Failures;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /**
  * Keeps web pages of other origins from using the port through a user's browser. Browsers name the page in Origin or
@@ -15,6 +16,7 @@ import java.util.Set;
  */
 public final class OriginCheck {
     private static final Set<String> HEALTH_PATHS = Set.of("/livez", "/readyz");
+    private static final Pattern SCRIPT = Pattern.compile("/console/\\w+\\.js");
 
     private final List<String> allowedHosts;
 
@@ -27,20 +29,33 @@ public final class OriginCheck {
     /** @throws RingKvException FORBIDDEN */
     void check(Request request) {
         String host = request.header("Host");
-        if (host != null && !isAllowed(nameOf(host)) && !HEALTH_PATHS.contains(request.path())) {
-            throw RingKvException.builder(ErrorCode.FORBIDDEN)
-                    .sentence("This process does not answer to the host name " + Failures.quoted(nameOf(host)))
-                    .advice("Use its address, or add the name to the setting http.allowed-hosts")
-                    .build();
+        if (host != null && !HEALTH_PATHS.contains(request.path())) {
+            requireAllowed(host);
         }
         String origin = request.header("Origin");
         String site = request.header("Sec-Fetch-Site");
         boolean isOwnOrigin = origin == null
                 || (host != null
                         && (origin.equalsIgnoreCase("http://" + host) || origin.equalsIgnoreCase("https://" + host)));
+        // A proxy may have changed Host. Another origin cannot send the console's header, because its preflight is
+        // refused.
+        if (origin != null && !isOwnOrigin && origin.contains("://") && request.header("X-RingKV-Console") != null) {
+            requireAllowed(origin.substring(origin.lastIndexOf('/') + 1));
+            isOwnOrigin = true;
+        }
+        isOwnOrigin |= SCRIPT.matcher(request.path()).matches();
         boolean isOwnSite = site == null || site.equals("same-origin") || site.equals("none") || isLink(request);
         if (!isOwnOrigin || !isOwnSite) {
             throw new RingKvException(ErrorCode.FORBIDDEN, "The request comes from a web page of another origin");
+        }
+    }
+
+    private void requireAllowed(String host) {
+        if (!isAllowed(nameOf(host))) {
+            throw RingKvException.builder(ErrorCode.FORBIDDEN)
+                    .sentence("This process does not answer to the host name " + Failures.quoted(nameOf(host)))
+                    .advice("Use its address, or add the name to the setting http.allowed-hosts")
+                    .build();
         }
     }
 

@@ -7,6 +7,8 @@
  * @property {number[]} writes
  * @property {number[]} fsyncs
  * @property {number} failed
+ * @property {number} cacheHits
+ * @property {number} cacheMisses
  */
 
 /**
@@ -36,6 +38,7 @@
  * @property {number} dataBytes
  * @property {string[]} replicas
  * @property {string[]} unhealthy
+ * @property {number} requests that its leader has received
  */
 
 /**
@@ -94,6 +97,26 @@
  * @property {string} [failure] why the linearizable read failed
  */
 
+/** @typedef {{id: string, text: string}} KeyName The id is the percent-encoded key. */
+
+/**
+ * @typedef {object} Entry Revisions are text, because they may exceed 2^53.
+ * @property {KeyName} key
+ * @property {{content: string, isBase64: boolean, bytes: number, revision: string, version: string}} [stored]
+ * @property {number} [remainingMillis]
+ * @property {string} [lease]
+ * @property {{revision: string, kind: string, preview: string}[]} changes
+ * @property {boolean} retaining
+ */
+
+/**
+ * @typedef {object} Leases
+ * @property {{id: string, ttlMillis: number, remainingMillis: number}[]} leases
+ * @property {boolean} moreLeases
+ * @property {{key: KeyName, preview: string, token: string, lease: string}[]} keys
+ * @property {boolean} moreKeys
+ */
+
 /** Longer than a server waits for a manager or a replica. */
 const TIMEOUT_MILLIS = 15_000;
 
@@ -106,6 +129,9 @@ export class Refusal extends Error {}
 /** The server needs credentials, or does not accept those that it got. */
 export class SignedOut extends Refusal {}
 
+/** @type {(error: unknown) => string} */
+export const messageOf = error => (error instanceof Refusal ? error.message : `${location.host} does not answer.`);
+
 /** Only this variable holds the user's secret, so it ends with the page. */
 let authorization = "";
 
@@ -114,10 +140,15 @@ export function authorize(header) {
     authorization = header;
 }
 
-/** @param {string} path */
-async function get(path) {
+/**
+ * @param {string} path
+ * @param {RequestInit} [options]
+ */
+async function send(path, options) {
     const headers = new Headers(authorization ? [["Authorization", authorization]] : []);
-    const response = await fetch(path, { headers, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
+    // A page of another origin cannot send this header.
+    headers.set("X-RingKV-Console", "1");
+    const response = await fetch(path, { ...options, headers, cache: "no-store", signal: AbortSignal.timeout(TIMEOUT_MILLIS) });
     if (!response.ok) {
         const body = await response.json().catch(() => ({}));
         const message = body.error?.message ?? `HTTP status ${response.status}`;
@@ -129,7 +160,7 @@ async function get(path) {
 /** @returns {Promise<Cluster>} */
 export async function fetchCluster() {
     /** @type {Cluster} */
-    const cluster = await get("console/cluster");
+    const cluster = await send("console/cluster");
     cluster.servers.sort((a, b) => labelOrder.compare(a.label, b.label));
     cluster.managers.sort((a, b) => labelOrder.compare(a.label, b.label));
     cluster.shards.forEach(shard => shard.replicas.sort(labelOrder.compare));
@@ -141,5 +172,18 @@ export async function fetchCluster() {
  * @returns {Promise<KeyReport>}
  */
 export function fetchKey(key) {
-    return get(`console/key?${new URLSearchParams({ key })}`);
+    return send(`console/key?${new URLSearchParams({ key })}`);
 }
+
+/** @type {(prefix: string, after: string) => Promise<{keys: {key: KeyName, revision: string, version: string}[], more: boolean}>} */
+export const fetchKeys = (prefix, after) => send(`console/keys?prefix=${prefix}&after=${after}`);
+
+/** @type {(id: string) => Promise<Entry>} */
+export const fetchEntry = id => send(`console/entry?key=${id}`);
+
+/** @type {(method: string, id: string, revision: string, ttl: string, body?: BodyInit) => Promise<unknown>} */
+export const changeEntry = (method, id, revision, ttl, body) =>
+    send(`console/entry?key=${id}&${new URLSearchParams({ revision, ttl })}`, { method, body });
+
+/** @type {() => Promise<Leases>} */
+export const fetchLeases = () => send("console/leases");

@@ -38,6 +38,11 @@ const CHARTS = [
     latencies("Read latency", "reads"),
     latencies("Write latency", "writes"),
     latencies("Fsync latency", "fsyncs"),
+    {
+        title: "Read cache",
+        format: value => (Number.isFinite(value) ? `${Math.round(100 * value)} %` : "\u2013"),
+        series: [{ name: "hits", style: "first", value: rates => rates.cacheHits / (rates.cacheHits + rates.cacheMisses) }],
+    },
 ];
 
 /** @type {{millis: number, values: number[][]}[]} */
@@ -74,13 +79,20 @@ function card(chart, index, now) {
             continue;
         }
         figures.push(html("div", { class: series.style }, html("b", {}, chart.format(latest)), html("span", {}, series.name)));
-        lines.push(line(series.style, xs, values.map(value => HEIGHT - 1 - ((HEIGHT - 4) * value) / (peak || 1))));
+        lines.push(line(series.style, xs, values.map(value => HEIGHT - 1 - ((HEIGHT - 2) * value) / (peak || 1))));
     }
     return html("div", { class: "card chart" },
-        html("h2", {}, chart.title, html("span", { class: "faint" }, peak > 0 && `peak ${chart.format(peak)} in ${age(span)}`)),
+        html("h2", {}, chart.title),
         html("div", { class: "figures" }, ...figures),
-        svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" }, ...lines));
+        html("div", { class: "plot" },
+            axis("y-axis", peak > 0 ? [chart.format(peak), chart.format(peak / 2), "0"] : ["", "", "0"]),
+            svg("svg", { viewBox: `0 0 ${WIDTH} ${HEIGHT}`, preserveAspectRatio: "none", "aria-hidden": "true" },
+                svg("path", { class: "grid", d: `M0 1H${WIDTH}M0 ${HEIGHT / 2}H${WIDTH}` }), ...lines),
+            axis("x-axis", [`${age(span)} ago`, "now"])));
 }
+
+/** @type {(style: string, labels: string[]) => Element} */
+const axis = (style, labels) => html("div", { class: style }, ...labels.map(label => html("span", {}, label)));
 
 /**
  * A line with the area below it, interrupted where a value is unknown.

@@ -36,6 +36,14 @@ export function byId(id) {
     return element;
 }
 
+/** @param {string} id */
+export const input = id => /** @type {HTMLInputElement} */ (byId(id));
+
+/** @type {(columns: string[], rows: Child[][]) => Element} */
+export const table = (columns, rows) => html("div", { class: "scroll" }, html("table", {},
+    html("thead", {}, html("tr", {}, ...columns.map(column => html("th", {}, column)))),
+    html("tbody", {}, ...rows.map(cells => html("tr", {}, ...cells.map(cell => html("td", {}, cell)))))));
+
 /**
  * Sets the children of an element. Unchanged nodes stay, so that selections, tooltips and animations survive.
  *

@@ -47,3 +47,6 @@ export const words = constant => constant.charAt(0) + constant.slice(1).toLowerC
 /** @type {(text: string) => string} Escapes control characters, and those that reorder the text around them. */
 export const visible = text =>
     text.replace(/(?![\n\t])[\p{Cc}\p{Bidi_Control}]/gu, c => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`);
+
+/** Says how old a panel is that does not update itself. */
+export const readAt = () => `read at ${new Date().toLocaleTimeString()}`;

@@ -1,7 +1,7 @@
 // Shows a key's value, and what each of its replicas stores.
 
 import { serverName } from "./colors.js";
-import { html, render } from "./dom.js";
+import { html, render, table } from "./dom.js";
 import { bytes, visible, words } from "./format.js";
 
 /** @import { Cluster, KeyReplica, KeyReport } from "./api.js" */
@@ -26,14 +26,13 @@ export function renderKey(cluster, key, { shard, token, value, failure, replicas
         value
             ? html("pre", {}, visible(value.content))
             : html("p", { class: failure ? "bad" : "" }, failure ?? "The key does not exist."),
-        html("div", { class: "scroll" }, html("table", {},
-            html("thead", {}, html("tr", {}, ...columns.map(column => html("th", {}, column)))),
-            html("tbody", {}, ...replicas.map(replica => html("tr", {},
-                html("td", {}, serverName(cluster, replica.server)),
-                html("td", {}, words(replica.role)),
-                html("td", {}, String(replica.value?.revision ?? "\u2013")),
-                html("td", { class: "hash", title: replica.value?.sha256 ?? "" }, replica.value?.sha256.slice(0, HASH_DIGITS) ?? "\u2013"),
-                html("td", {}, comparison(replica, leader))))))));
+        table(columns, replicas.map(replica => [
+            serverName(cluster, replica.server),
+            words(replica.role),
+            String(replica.value?.revision ?? "\u2013"),
+            html("span", { class: "hash", title: replica.value?.sha256 ?? "" }, replica.value?.sha256.slice(0, HASH_DIGITS) ?? "\u2013"),
+            comparison(replica, leader),
+        ])));
 }
 
 /**

@@ -1,13 +1,17 @@
 // Polls the cluster's status, and connects the parts of the page.
 
-import { fetchCluster, fetchKey, Refusal, SignedOut } from "./api.js";
+import { fetchCluster, fetchKey, messageOf, Refusal, SignedOut } from "./api.js";
 import { renderCharts } from "./charts.js";
-import { byId, html, render } from "./dom.js";
+import { byId, html, input, render } from "./dom.js";
+import { confirmDelete, fill, showEditor, submit } from "./editor.js";
 import { age, plural } from "./format.js";
+import { linkTo, showKeys } from "./keys.js";
+import { showLeases } from "./leases.js";
 import { renderKey } from "./lookup.js";
 import { renderMembers } from "./members.js";
 import { RateTracker, total } from "./rates.js";
 import { placeOf, renderRing } from "./ring.js";
+import { renderShards } from "./shards.js";
 import { isSignedOut, showSignIn, signIn } from "./signin.js";
 
 /** @import { Cluster } from "./api.js" */
@@ -18,6 +22,7 @@ const POLL_MILLIS = 1000;
 /** Every poll is work for the leading manager, and that work grows with the number of shards. */
 const POLL_MILLIS_PER_SHARD = 1;
 const LINKS_MAX = 5;
+const VIEWS = ["cluster", "keys", "leases"];
 
 const tracker = new RateTracker();
 /** @type {Focus} */
@@ -48,7 +53,11 @@ function showCluster(latest) {
     const isUnavailable = latest.complete && shards.some(shard => !shard.leader);
     showHealth(problems.length === 0 ? "good" : isUnavailable ? "bad" : "warn",
         problems.length === 0 ? "Healthy" : plural(problems.length, "problem"));
-    document.body.classList.remove("stale");
+    if (latest.complete) {
+        delete byId("cluster").dataset.stale;
+    } else {
+        byId("cluster").dataset.stale = "manager";
+    }
     render("connection");
     render("origin", `cluster ${latest.id.slice(0, 8)}, seen from ${latest.servedBy}`);
     render("user", latest.user && `Signed in as ${latest.user}`);
@@ -56,6 +65,7 @@ function showCluster(latest) {
     const rates = tracker.update(latest);
     renderCharts(total([...rates.values()]), latest.bucketSeconds);
     renderMembers(latest, rates);
+    renderShards(latest);
     renderRing(latest, focus);
 }
 
@@ -65,6 +75,9 @@ function showFailure(error) {
         lookups++;
         showHealth("warn", "Signed out");
         showSignIn(cluster?.user ? `The credentials of ${cluster.user} are no longer accepted.` : "");
+        fill();
+        ["key-list", "lease-list", "lock-list"].forEach(id => render(id));
+        showView();
         return;
     }
     const name = cluster ? `${cluster.servedBy} (${location.host})` : location.host;
@@ -72,7 +85,7 @@ function showFailure(error) {
         .filter(server => server.inService && server.httpAddress && server.label !== cluster?.servedBy)
         .slice(0, LINKS_MAX);
     showHealth("bad", error instanceof Refusal ? "No status" : "Disconnected");
-    document.body.classList.add("stale");
+    byId("cluster").dataset.stale = "connection";
     render("connection",
         html("b", {}, error instanceof Refusal ? `${name} has no status: ${error.message}` : `${name} does not answer.`),
         // The age would make a screen reader repeat the alert every second.
@@ -114,18 +127,49 @@ async function lookUp(key) {
         }
     } catch (error) {
         if (lookup === lookups) {
-            render("found", html("p", { class: "bad" }, error instanceof Refusal ? error.message : `${location.host} does not answer.`));
+            render("found", html("p", { class: "bad" }, messageOf(error)));
         }
     }
 }
 
+/** Shows the view that the address names, and reads its data. */
+function showView() {
+    const view = isSignedOut() ? "" : VIEWS.find(name => location.hash.startsWith(`#${name}`)) ?? "cluster";
+    for (const name of VIEWS) {
+        byId(name).hidden = name !== view;
+        document.querySelector(`nav a[href="#${name}"]`)?.setAttribute("aria-current", String(name === view));
+    }
+    if (view === "keys") {
+        showKeys();
+        showEditor();
+    } else if (view === "leases") {
+        showLeases();
+    }
+}
+
+window.addEventListener("hashchange", showView);
+document.querySelectorAll(".reload").forEach(button => button.addEventListener("click", showView));
+byId("browse").addEventListener("submit", event => {
+    event.preventDefault();
+    history.pushState(null, "", linkTo({ prefix: encodeURIComponent(input("prefix").value), after: "" }));
+    showKeys();
+});
+byId("new-key").addEventListener("click", () => {
+    history.pushState(null, "", linkTo({ key: "" }));
+    showEditor().then(() => input("entry-key").focus());
+});
+byId("editor").addEventListener("submit", event => {
+    event.preventDefault();
+    submit("PUT");
+});
+byId("delete").addEventListener("click", confirmDelete);
 byId("lookup").addEventListener("submit", event => {
     event.preventDefault();
-    lookUp(/** @type {HTMLInputElement} */ (byId("key")).value);
+    lookUp(input("key").value);
 });
 byId("sign-in").addEventListener("submit", event => {
     event.preventDefault();
-    signIn().then(latest => latest && showCluster(latest));
+    signIn().then(latest => latest && showCluster(latest)).then(showView);
 });
 // A new page keeps nothing of the user: no secret, no value and no request in flight.
 byId("sign-out").addEventListener("click", () => location.reload());
@@ -137,4 +181,5 @@ byId("servers").addEventListener("pointerleave", () => refocus({ server: undefin
 byId("theme").addEventListener("click", () => document.documentElement.classList.toggle("inverted"));
 
 renderCharts(undefined, []);
+showView();
 poll();

@@ -2,7 +2,7 @@
 
 /** @import { Cluster, Traffic } from "./api.js" */
 
-/** @typedef {{reads: number[], writes: number[], fsyncs: number[], failed: number}} Rates Per second, by bucket. */
+/** @typedef {{reads: number[], writes: number[], fsyncs: number[], failed: number, cacheHits: number, cacheMisses: number}} Rates Per second, by bucket. */
 
 /** Rates are averages over at least this much of a server's own time, if the page has been open for that long. */
 const WINDOW_MILLIS = 3000;
@@ -61,8 +61,24 @@ function between(first, last) {
     const seconds = (last.uptimeMillis - first.uptimeMillis) / 1000;
     /** @param {"reads" | "writes" | "fsyncs"} kind */
     const rate = kind => last[kind].map((count, i) => (count - first[kind][i]) / seconds);
-    return { reads: rate("reads"), writes: rate("writes"), fsyncs: rate("fsyncs"), failed: (last.failed - first.failed) / seconds };
+    /** @param {"failed" | "cacheHits" | "cacheMisses"} kind */
+    const one = kind => (last[kind] - first[kind]) / seconds;
+    return ratesOf(rate, one);
 }
+
+/**
+ * @param {(kind: "reads" | "writes" | "fsyncs") => number[]} buckets
+ * @param {(kind: "failed" | "cacheHits" | "cacheMisses") => number} one
+ * @returns {Rates}
+ */
+const ratesOf = (buckets, one) => ({
+    reads: buckets("reads"),
+    writes: buckets("writes"),
+    fsyncs: buckets("fsyncs"),
+    failed: one("failed"),
+    cacheHits: one("cacheHits"),
+    cacheMisses: one("cacheMisses"),
+});
 
 /**
  * @param {Rates[]} all
@@ -71,9 +87,7 @@ function between(first, last) {
 export function total(all) {
     /** @param {"reads" | "writes" | "fsyncs"} kind */
     const add = kind => all[0][kind].map((_, i) => sum(all.map(rates => rates[kind][i])));
-    return all.length === 0
-        ? undefined
-        : { reads: add("reads"), writes: add("writes"), fsyncs: add("fsyncs"), failed: sum(all.map(rates => rates.failed)) };
+    return all.length === 0 ? undefined : ratesOf(add, kind => sum(all.map(each => each[kind])));
 }
 
 /**

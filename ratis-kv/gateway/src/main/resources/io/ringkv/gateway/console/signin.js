@@ -1,10 +1,7 @@
 // The form for signing in, which replaces the cluster while the server asks for credentials.
 
 import { authorize, fetchCluster, Refusal, SignedOut } from "./api.js";
-import { byId, render } from "./dom.js";
-
-/** @param {string} id */
-const input = id => /** @type {HTMLInputElement} */ (byId(id));
+import { byId, input, render } from "./dom.js";
 
 export const isSignedOut = () => !byId("sign-in").hidden;
 
@@ -20,7 +17,6 @@ export function showSignIn(reason) {
 /** @param {boolean} shown */
 function showForm(shown) {
     byId("sign-in").hidden = !shown;
-    byId("cluster").hidden = shown;
     byId("sign-out").hidden = shown;
     // A link cannot carry the credentials.
     byId("metrics").hidden = true;

@@ -79,6 +79,9 @@ class HttpProtocolTest {
             403 | /          | Host: localhost;Sec-Fetch-Site: same-site;Sec-Fetch-Dest: iframe
             403 | /v1/kv/a   | Host: localhost:7403;Origin: http://localhost:8000
             403 | /v1/kv/a   | Host: localhost;Origin: null
+            200 | /          | Host: localhost:7403;Origin: http://kv.example.com;X-RingKV-Console: 1
+            403 | /          | Host: localhost:7403;Origin: http://other.example;X-RingKV-Console: 1
+            403 | /          | Host: localhost:7403;Origin: http://localhost;X-RingKV-Console: 1;Sec-Fetch-Site: same-site
             403 | /v1/kv/a   | Host: other.example:7403;Origin: http://other.example:7403
             403 | /v1/kv/a   | Host: 127.0.0.1.other.example
             403 | /v1/kv/a   | Host: notkv.example.com

@@ -495,7 +495,7 @@ public final class ServerProcess implements AutoCloseable {
         Traffic.Builder traffic = requests.traffic().setUptimeMillis((clock.nanos() - startedNanos) / NANOS_PER_MILLI);
         Arrays.stream(host.node().metrics().fsyncs().counts()).forEach(traffic::addFsyncs);
         return Vitals.newBuilder()
-                .setTraffic(traffic)
+                .setTraffic(traffic.setCacheHits(readCache.hits()).setCacheMisses(readCache.misses()))
                 .putAllTableFill(kv.tableFill())
                 .setCores(Runtime.getRuntime().availableProcessors())
                 .setTls(runtime.tls().status())

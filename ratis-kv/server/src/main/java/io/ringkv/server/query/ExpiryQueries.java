@@ -2,6 +2,7 @@ package io.ringkv.server.query;
 
 import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
+import io.ringkv.common.ring.KeyHash;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.LeasesOp;
@@ -128,6 +129,30 @@ public final class ExpiryQueries {
                 ByteString id = ByteString.copyFrom(InternalKey.userKey(cursor.key()));
                 add(page, view, id, isListed.test(id) ? cursor.record() : null, now);
                 page.setNext(step == Limits.MAX_GET_KEYS ? id : ByteString.EMPTY);
+            }
+        }
+        return QueryResult.of(view.meta().revision(), page);
+    }
+
+    /** Lists one page of the keys that have a lease. */
+    public static QueryResult attachedKeys(ShardView view, LeasesOp operation, Predicate<byte[]> isListed) {
+        if (!view.meta().range().contains(ShardMapMessages.fromMessage(operation.getRange()))) {
+            return HistoryQueries.rangeChanged(view);
+        }
+        LeasesResult.Builder page = LeasesResult.newBuilder();
+        StoreCursor cursor = view.cursor(ExpiryIndex.byLease(ByteString.EMPTY, NO_KEY));
+        long bytes = 0;
+        for (int step = 0;
+                step < KEYS_MAX
+                        && page.getAttachedCount() < Limits.MAX_GET_KEYS
+                        && bytes < Limits.MAX_PAGE_BYTES / 4
+                        && cursor.next()
+                        && !ExpiryIndex.leaseOf(cursor.key()).isEmpty();
+                step++) {
+            byte[] key = InternalKey.userKey(ExpiryIndex.targetOf(cursor.key()).toByteArray());
+            if (isListed.test(key) && view.meta().range().contains(KeyHash.token(key))) {
+                page.addAttachedBuilder().setKey(ByteString.copyFrom(key)).setLease(ExpiryIndex.leaseOf(cursor.key()));
+                bytes += key.length;
             }
         }
         return QueryResult.of(view.meta().revision(), page);

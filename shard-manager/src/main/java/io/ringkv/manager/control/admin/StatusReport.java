@@ -238,6 +238,7 @@ public final class StatusReport {
         if (leader != null) {
             status.setLeader(leader.server().value())
                     .setTerm(leader.term())
+                    .setRequests(leader.report().getLoad().getRequests())
                     .setKeys(leader.report().getKeys())
                     .setDataBytes(leader.report().getDataBytes())
                     .setRevision(leader.report().getRevision())

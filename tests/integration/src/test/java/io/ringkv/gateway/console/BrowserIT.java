@@ -114,7 +114,9 @@ final class BrowserIT {
                 () -> {
                     put(cluster, "load", Bytes.utf8("value"));
                     cluster.client().get(Bytes.utf8("load"), LongTimeouts.READ).join();
-                    return figures.matcher(browser.text(".figures")).find();
+                    return figures.matcher(browser.text(".figures")).find()
+                            && browser.text("#shards tr:first-child td:nth-child(3)")
+                                    .matches("[1-9].*");
                 },
                 () -> "rates and latencies in " + browser.text(".figures"));
     }

@@ -52,6 +52,11 @@ final class GatewayAccessIT {
             POST /v1/kv/{key}         | OWNER   | /v1/kv/app/h?lease=LEASE 1
             GET /v1/kv/{key}          | OWNER   | /v1/kv/app/h
             GET /console/key          | OWNER   | /console/key?key=app/h
+            GET /console/keys         | OWNER   | /console/keys?prefix=app/
+            GET /console/entry        | OWNER   | /console/entry?key=app/h
+            DELETE /console/entry     | OWNER   | /console/entry?key=app/edited&revision=0
+            PUT /console/entry        | OWNER   | /console/entry?key=app/edited&revision=0 v
+            GET /console/leases       | USER    | /console/leases
             POST /v1/increment/{key}  | OWNER   | /v1/increment/app/h
             POST /v1/batch            | OWNER   | /v1/batch {"operations":[{"op":"increment","key":"app/h"}]}
             POST /v1/txn              | OWNER   | /v1/txn {"operations":[{"op":"increment","key":"app/h"},{"op":"delete","key":"app/i"}]}

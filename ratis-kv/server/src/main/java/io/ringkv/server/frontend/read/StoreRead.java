@@ -179,6 +179,10 @@ final class StoreRead {
         if (operation instanceof VersionsOp versions) {
             return view -> HistoryQueries.versions(view, versions);
         }
+        if (operation instanceof LeasesOp leases && leases.getAttachedKeys()) {
+            return view -> ExpiryQueries.attachedKeys(
+                    view, leases, key -> read.exchange().rights().mayRead(key, 0, key.length));
+        }
         long now = read.replica().shardTimeMillis();
         long term = read.replica().serving() ? read.replica().termIfRunning() : 0;
         return view -> ExpiryQueries.leases(

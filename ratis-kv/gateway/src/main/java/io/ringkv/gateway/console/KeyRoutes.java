@@ -1,0 +1,236 @@
+package io.ringkv.gateway.console;
+
+import io.ringkv.client.Bytes;
+import io.ringkv.client.Expiry;
+import io.ringkv.client.KeyExpiry;
+import io.ringkv.client.KeyValue;
+import io.ringkv.client.LeaseId;
+import io.ringkv.client.ReadOptions;
+import io.ringkv.client.RingKvClient;
+import io.ringkv.client.ScanRequest;
+import io.ringkv.client.WatchEvent;
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.DurationText;
+import io.ringkv.gateway.http.Request;
+import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.http.Routes;
+import io.ringkv.gateway.kv.Step;
+import io.ringkv.gateway.kv.Store;
+import io.ringkv.gateway.net.Failures;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The console's views of keys and leases, with the user's rights; {@code api.js} describes the documents. A key travels in the query,
+ * because browsers and proxies rewrite paths that contain {@code //} or {@code ..}.
+ */
+final class KeyRoutes {
+    private static final int PAGE_KEYS = 50;
+    private static final int CHANGES = 20;
+    private static final int LEASE_ROWS = 200;
+    private static final int PREVIEW_CHARACTERS = 200;
+    private static final int VALUE_BYTES_MAX = 8 << 20;
+
+    private KeyRoutes() {}
+
+    static void addTo(Routes routes) {
+        routes.add("GET", "/console/keys", KeyRoutes::keys);
+        routes.add("GET", "/console/entry", KeyRoutes::entry);
+        routes.add("PUT", "/console/entry", KeyRoutes::change);
+        routes.add("DELETE", "/console/entry", KeyRoutes::change);
+        routes.add("GET", "/console/leases", KeyRoutes::leases);
+    }
+
+    private static Bytes parameter(Request request, String name) {
+        return request.parameters().getOrDefault(name, Bytes.empty());
+    }
+
+    private static CompletableFuture<Response> keys(Request request) {
+        ScanRequest scan = ScanRequest.prefix(parameter(request, "prefix"))
+                .withStart(parameter(request, "after").successor())
+                .withKeysOnly(true)
+                .withPageEntries(PAGE_KEYS)
+                .withLimit(PAGE_KEYS + 1L);
+        return request.store()
+                .scan(scan, request.memory())
+                .thenApply(page -> Response.json(
+                        200,
+                        Map.of(
+                                "more",
+                                page.more(),
+                                "keys",
+                                page.entries().stream().map(KeyRoutes::listed).toList())));
+    }
+
+    private static Map<String, Object> listed(KeyValue entry) {
+        return Map.of(
+                "key",
+                name(entry.key()),
+                "revision",
+                Long.toString(entry.modRevision()),
+                "version",
+                Long.toString(entry.version()));
+    }
+
+    private static CompletableFuture<Response> entry(Request request) {
+        Bytes key = parameter(request, "key");
+        Store store = request.store();
+        Map<String, Object> tree = new HashMap<>(Map.of("key", name(key)));
+        return CompletableFuture.allOf(
+                        store.history(key, CHANGES, 0, request.memory()).thenAccept(history -> {
+                            tree.put(
+                                    "changes",
+                                    history.changes().stream()
+                                            .map(KeyRoutes::event)
+                                            .toList());
+                            tree.put("retaining", history.retaining());
+                        }),
+                        store.get(key, ReadOptions.defaults())
+                                .thenAccept(found -> found.ifPresent(entry -> tree.put("stored", stored(entry)))),
+                        store.expiry(key).thenAccept(found -> {
+                            found.flatMap(KeyExpiry::remaining)
+                                    .ifPresent(left -> tree.put("remainingMillis", left.toMillis()));
+                            found.flatMap(KeyExpiry::lease).ifPresent(lease -> tree.put("lease", lease));
+                        }))
+                .thenApply(all -> Response.json(200, tree));
+    }
+
+    /** A text field would drop carriage returns and hide other control characters, so such a value is edited as base64. */
+    private static Map<String, Object> stored(KeyValue entry) {
+        Optional<String> text = entry.value()
+                .asUtf8()
+                .filter(value -> value.chars().noneMatch(c -> Character.isISOControl(c) && c != '\n' && c != '\t'));
+        Map<String, Object> tree = new HashMap<>(listed(entry));
+        tree.put(
+                "content",
+                text.orElseGet(
+                        () -> Base64.getEncoder().encodeToString(entry.value().toByteArray())));
+        tree.put("isBase64", text.isEmpty());
+        tree.put("bytes", entry.value().size());
+        return tree;
+    }
+
+    private static Map<String, Object> event(WatchEvent change) {
+        if (change instanceof WatchEvent.Delete delete) {
+            return Map.of(
+                    "revision",
+                    Long.toString(delete.revision()),
+                    "kind",
+                    delete.expired() ? "expired" : "deleted",
+                    "preview",
+                    "");
+        }
+        KeyValue entry = ((WatchEvent.Put) change).entry();
+        return Map.of("revision", Long.toString(entry.modRevision()), "kind", "put", "preview", preview(entry.value()));
+    }
+
+    /** Writes only if the key has the given revision, which is 0 for an absent key. Without a TTL, the key keeps its expiry. */
+    private static CompletableFuture<Response> change(Request request) {
+        Bytes key = parameter(request, "key");
+        String revision = parameter(request, "revision").toUtf8();
+        String ttl = parameter(request, "ttl").toUtf8();
+        Step<Boolean> step = Step.on(key, Step.Reads.METADATA, view -> {
+            if (!view.stored(key)
+                    .map(KeyValue::modRevision)
+                    .orElse(0L)
+                    .toString()
+                    .equals(revision)) {
+                throw RingKvException.builder(ErrorCode.REVISION_MISMATCH)
+                        .sentence(
+                                revision.equals("0")
+                                        ? "The key exists already"
+                                        : "The key has changed since it was read")
+                        .advice("Nothing was written. Copy your text, and open the key again")
+                        .build();
+            }
+            if (request.method().equals("DELETE")) {
+                view.delete(key);
+            } else if (ttl.isEmpty()) {
+                view.putKeepingExpiry(key, request.body());
+            } else {
+                view.put(key, request.body(), ttl.equals("none") ? null : expiry(ttl));
+            }
+            return true;
+        });
+        return request.store()
+                .transact(List.of(step), null, request.memory())
+                .thenApply(done -> Response.json(200, Map.of()));
+    }
+
+    private static Expiry expiry(String ttl) {
+        try {
+            return Expiry.after(DurationText.parse(ttl));
+        } catch (IllegalArgumentException e) {
+            throw Failures.invalid("The TTL " + e.getMessage());
+        }
+    }
+
+    private static CompletableFuture<Response> leases(Request request) {
+        request.memory().need(VALUE_BYTES_MAX);
+        RingKvClient client = request.login().client();
+        Map<String, Object> tree = new HashMap<>();
+        CompletableFuture<Void> leases = client.leases().list().thenAccept(all -> {
+            tree.put("moreLeases", all.size() > LEASE_ROWS);
+            tree.put(
+                    "leases",
+                    all.stream()
+                            .limit(LEASE_ROWS)
+                            .map(lease -> Map.of(
+                                    "id",
+                                    lease.id(),
+                                    "ttlMillis",
+                                    lease.ttl().toMillis(),
+                                    "remainingMillis",
+                                    lease.remaining().toMillis()))
+                            .toList());
+        });
+        CompletableFuture<Void> keys = client.leases().attachedKeys().thenCompose(attached -> {
+            tree.put("moreKeys", attached.size() > LEASE_ROWS);
+            return client.begin(ReadOptions.defaults().timeout())
+                    .getStored(
+                            attached.keySet().stream()
+                                    .sorted()
+                                    .limit(LEASE_ROWS)
+                                    .toList(),
+                            VALUE_BYTES_MAX)
+                    .thenAccept(found -> tree.put(
+                            "keys",
+                            found.values().stream()
+                                    .map(entry -> held(entry, attached))
+                                    .toList()));
+        });
+        return CompletableFuture.allOf(leases, keys).thenApply(all -> Response.json(200, tree));
+    }
+
+    private static Map<String, Object> held(KeyValue entry, Map<Bytes, LeaseId> leases) {
+        return Map.of(
+                "key",
+                name(entry.key()),
+                "preview",
+                preview(entry.value()),
+                "token",
+                Long.toString(entry.createRevision()),
+                "lease",
+                String.valueOf(leases.get(entry.key())));
+    }
+
+    private static Map<String, Object> name(Bytes key) {
+        String id = URLEncoder.encode(
+                new String(key.toByteArray(), StandardCharsets.ISO_8859_1), StandardCharsets.ISO_8859_1);
+        return Map.of("id", id, "text", key.asUtf8().orElse(id + " (not UTF-8)"));
+    }
+
+    private static String preview(Bytes value) {
+        String text = value.asUtf8().orElse("(" + value.size() + " bytes, not UTF-8)");
+        return text.codePointCount(0, text.length()) <= PREVIEW_CHARACTERS
+                ? text
+                : text.substring(0, text.offsetByCodePoints(0, PREVIEW_CHARACTERS)) + "...";
+    }
+}

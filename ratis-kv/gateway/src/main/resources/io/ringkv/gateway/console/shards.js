@@ -1,0 +1,30 @@
+// The load of each shard.
+
+import { serverName } from "./colors.js";
+import { render, table } from "./dom.js";
+import { bytes, count } from "./format.js";
+
+/** @import { Cluster } from "./api.js" */
+
+const WINDOW_MILLIS = 10_000;
+const ROWS_MAX = 100;
+
+/** @type {Map<number, {leader: string, millis: number, requests: number}[]>} Each leader has its own count and clock. */
+const samples = new Map();
+
+/** @param {Cluster} cluster */
+export function renderShards(cluster) {
+    const uptimes = new Map(cluster.servers.map(server => [server.label, server.traffic?.uptimeMillis]));
+    const rows = cluster.shards.map(shard => {
+        const { leader, requests } = shard;
+        const millis = uptimes.get(leader) ?? NaN;
+        const kept = (samples.get(shard.id) ?? []).filter(sample =>
+            sample.leader === leader && sample.requests <= requests && sample.millis < millis && millis - sample.millis <= WINDOW_MILLIS);
+        samples.set(shard.id, [...kept, { leader, millis, requests }]);
+        return { shard, rate: kept.length === 0 ? NaN : (1000 * (requests - kept[0].requests)) / (millis - kept[0].millis) };
+    }).sort((a, b) => (b.rate || 0) - (a.rate || 0) || a.shard.id - b.shard.id);
+    render("shards", table(["Shard", "Leader", "Requests/s", "Keys", "Data"], rows.slice(0, ROWS_MAX).map(({ shard, rate }) =>
+        cluster.complete && shard.leader
+            ? [String(shard.id), serverName(cluster, shard.leader), count(rate), count(shard.keys), bytes(shard.dataBytes)]
+            : [String(shard.id), cluster.complete ? "none" : "unknown", "\u2013", "\u2013", "\u2013"])));
+}
