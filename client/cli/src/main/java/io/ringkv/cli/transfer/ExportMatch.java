@@ -17,7 +17,7 @@ enum ExportMatch {
     /** Export can have written these bytes. */
     EXACT;
 
-    private static final String UTF_8_BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
+    static final String UTF_8_BYTE_ORDER_MARK = "\u00ef\u00bb\u00bf";
 
     /** Reads until a line does not match. */
     static ExportMatch of(ImportInput input) throws IOException {
@@ -41,6 +41,10 @@ enum ExportMatch {
                     String key = first && line.size() == 0 ? "" : keyOf(line.toString(ISO_8859_1), first);
                     if (key.isEmpty() && (!first || line.size() > 0)) {
                         return NONE;
+                    }
+                    if ((match == LINES && key.startsWith(UTF_8_BYTE_ORDER_MARK))
+                            || (previousKey.startsWith(UTF_8_BYTE_ORDER_MARK) && key.compareTo(previousKey) < 0)) {
+                        return NONE; // a mark among unordered keys begins a concatenated text file
                     }
                     // debug dump repeats a key that has several values.
                     match = key.compareTo(previousKey) < 0 ? LINES : match;

@@ -28,8 +28,9 @@ import picocli.CommandLine.Parameters;
         name = "import",
         description = {
             "Import all records of a file or of standard input (-).",
-            "Reads CSV, TSV, JSON lines, a JSON object or array, and the JSON of 'etcdctl get', also in gzip or"
-                    + " UTF-16. The format is detected from the content, and an option overrides each guess."
+            "Reads CSV, TSV, JSON lines, a JSON object or array, .env and .properties files, and the JSON of"
+                    + " 'etcdctl get' and 'consul kv export', also in gzip or UTF-16, or joined with 'cat'."
+                    + " The format is detected, and an option overrides each guess."
                     + " A file is checked completely before any of it is written.",
             "An interrupted import of a file resumes where it stopped when you run it again; for "
                     + "standard input, this needs --progress-file. Prints the number of records and an "
@@ -42,6 +43,7 @@ import picocli.CommandLine.Parameters;
             "  " + Scripts.PREFIX_IN_HELP + "sample-data | ringkv import -",
             "  ringkv import users.tsv --parallel 1000",
             "  ringkv import users.csv --key-column id --value-column email --dry-run",
+            "  ringkv import users.csv --key-column id --row-as-json",
             "  etcdctl get --prefix user/ -w json | ringkv import -"
         })
 public final class ImportCommand extends ClientCommand {

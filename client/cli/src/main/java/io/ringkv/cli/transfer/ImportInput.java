@@ -70,9 +70,9 @@ final class ImportInput implements Closeable {
     /** Starts a pass at the beginning. For a stream, a pass that is no preview must be the last. */
     InputStream open(boolean preview) throws IOException {
         bytesRead = 0;
-        InputStream pass = new Pass(file == null ? null : Files.newInputStream(file), preview);
+        Pass pass = new Pass(file == null ? null : Files.newInputStream(file), preview);
         try {
-            return gzip ? new GZIPInputStream(pass, GZIP_BUFFER_BYTES) : pass;
+            return gzip ? new StrictGzip(pass) : pass;
         } catch (IOException e) {
             pass.close();
             throw e;
@@ -91,10 +91,33 @@ final class ImportInput implements Closeable {
         }
     }
 
+    /** Fails on data after the last gzip member, which {@link GZIPInputStream} silently drops. */
+    private static final class StrictGzip extends GZIPInputStream {
+        private final Pass compressed;
+
+        StrictGzip(Pass compressed) throws IOException {
+            super(compressed, GZIP_BUFFER_BYTES);
+            this.compressed = compressed;
+        }
+
+        @Override
+        public int read(byte[] buffer, int offset, int length) throws IOException {
+            int count = super.read(buffer, offset, length);
+            // A member ends with its uncompressed size.
+            if (count < 0 && (compressed.read() >= 0 || compressed.lastFourBytes != (int) inf.getBytesWritten())) {
+                throw new IOException("other data follows the gzip data; compress all joined files or none");
+            }
+            return count;
+        }
+    }
+
     private final class Pass extends InputStream {
         private final @Nullable InputStream ofFile;
         private final boolean preview;
         private int position;
+
+        /** In little-endian order. */
+        private int lastFourBytes;
 
         Pass(@Nullable InputStream ofFile, boolean preview) {
             this.ofFile = ofFile;
@@ -114,6 +137,9 @@ final class ImportInput implements Closeable {
             }
             int count = ofFile == null ? readStream(buffer, offset, length) : ofFile.read(buffer, offset, length);
             bytesRead += Math.max(0, count);
+            for (int i = Math.max(0, count - Integer.BYTES); i < count; i++) {
+                lastFourBytes = (lastFourBytes >>> 8) | (buffer[offset + i] << 24);
+            }
             return count;
         }
 

@@ -1,5 +1,7 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.common.error.ErrorCode;
+import io.ringkv.common.error.RingKvException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -11,11 +13,18 @@ final class ImportOptions {
         JSON,
         OBJECT,
         ETCD,
+        CONSUL,
+        ENV,
+        PROPERTIES,
         TSV,
         CSV;
 
         boolean isTable() {
             return this == TSV || this == CSV;
+        }
+
+        boolean isSettings() {
+            return this == ENV || this == PROPERTIES;
         }
 
         @Override
@@ -26,8 +35,9 @@ final class ImportOptions {
 
     @Option(
             names = "--format",
-            description = "Input format: ${COMPLETION-CANDIDATES}. jsonl is records only, json any of the JSON forms,"
-                    + " object a JSON object whose fields are the keys. Default: detected from the content.")
+            description =
+                    "Input format: ${COMPLETION-CANDIDATES}. jsonl is records only, json any of the JSON forms,"
+                            + " object a JSON object whose fields are the keys. Default: detected from the content and the file name.")
     @Nullable
     Format format;
 
@@ -70,6 +80,11 @@ final class ImportOptions {
     String valueColumn;
 
     @Option(
+            names = "--row-as-json",
+            description = "Store each whole row as a JSON object whose fields are named by the header.")
+    boolean rowAsJson;
+
+    @Option(
             names = "--quotes",
             negatable = true,
             description = "Whether double quotes enclose a cell, as spreadsheets write it, or are part of it.")
@@ -88,6 +103,32 @@ final class ImportOptions {
     Boolean trim;
 
     boolean choosesColumns() {
-        return keyColumn != null || valueColumn != null;
+        return keyColumn != null || valueColumn != null || rowAsJson;
+    }
+
+    /** Whether an option rules out a file of {@code KEY=VALUE} lines. */
+    boolean describesTable() {
+        return choosesColumns()
+                || header != null
+                || quotes != null
+                || escapes != null
+                || trim != null
+                || (separator != null && !separator.equals("="));
+    }
+
+    int linesToSkip() {
+        return skipLines == null ? 0 : skipLines;
+    }
+
+    /** Refuses options that no input can satisfy. */
+    void validate() {
+        if (linesToSkip() < 0) {
+            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--skip-lines " + skipLines + " is negative");
+        }
+        if (rowAsJson && (valueColumn != null || Boolean.FALSE.equals(header) || format == Format.OBJECT)) {
+            throw new RingKvException(
+                    ErrorCode.INVALID_ARGUMENT,
+                    "--row-as-json cannot be combined with --value-column, --no-header or --format object");
+        }
     }
 }

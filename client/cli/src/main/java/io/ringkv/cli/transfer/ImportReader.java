@@ -41,11 +41,12 @@ final class ImportReader implements RecordSource {
     }
 
     /**
-     * Examines the input. Its name decides only what the content leaves open.
+     * Examines the input. Its name identifies a settings file, and otherwise decides only what the content leaves open.
      *
      * @throws RingKvException if the input cannot be read, or needs an option to be understood
      */
     static ImportReader of(ImportInput input, String name, ImportOptions options, InputMessages messages) {
+        options.validate();
         try {
             return detect(input, name, options, messages);
         } catch (IOException e) {
@@ -71,8 +72,14 @@ final class ImportReader implements RecordSource {
             refuseOtherFiles(signature(input), start);
         }
         TransferFormat named = TransferFormat.ofFileName(name);
-        if (!mayBeTable || (options.format == null && options.separator == null && isJson(start, named, match))) {
+        if (options.format == null
+                ? options.separator == null && isJson(start, named, match)
+                : !mayBeTable && !options.format.isSettings()) {
             return new ImportReader(name, text, new JsonRecords(text, options, messages));
+        }
+        SettingsDialect settings = SettingsDialect.detect(text, name, match, options);
+        if (settings != null) {
+            return new ImportReader(name, text, new SettingsRecords(text, settings, options, messages));
         }
         if (options.encoding == null && match != ExportMatch.NONE && UTF_8.equals(charset)) {
             text = new InputText(input, null);
@@ -150,11 +157,11 @@ final class ImportReader implements RecordSource {
     }
 
     /**
-     * Reads as much as can be read again: all of a file, and the preview of a table in a stream. JSON needs no preview,
+     * Reads as much as can be read again: all of a file, and the preview of a stream. JSON needs no preview,
      * so its records can be written as they arrive.
      */
     void check(Sink sink) throws InterruptedException {
-        if (text.input().file() != null || parser instanceof TableRecords) {
+        if (text.input().file() != null || !(parser instanceof JsonRecords)) {
             read(true, sink);
         }
     }

@@ -12,6 +12,8 @@ import java.util.stream.Collectors;
 
 /** The warnings and errors about the input of an import. Used by one thread. */
 final class InputMessages {
+    static final String END_EACH_FILE = "If files were joined, end each of them with a line break";
+
     private static final int MAX_WARNINGS = 32;
     private static final int MAX_NAMES = 12;
     private static final int MAX_EXCERPT_CHARS = 40;

@@ -26,7 +26,16 @@ record InputText(ImportInput input, @Nullable Charset charset) {
      */
     private static final String UNDECODABLE = String.valueOf(Character.MAX_LOW_SURROGATE);
 
-    private static final int BYTE_ORDER_MARK = 0xfeff;
+    static final int BYTE_ORDER_MARK = 0xfeff;
+
+    /** Removes the marks at the start of a line, where concatenated files have them. */
+    static String withoutByteOrderMarks(String line) {
+        int start = 0;
+        while (start < line.length() && line.charAt(start) == BYTE_ORDER_MARK) {
+            start++;
+        }
+        return line.substring(start);
+    }
 
     /** Starts a pass after the byte order mark; see {@link ImportInput#open}. */
     Reader open(boolean preview) throws IOException {
@@ -38,7 +47,10 @@ record InputText(ImportInput input, @Nullable Charset charset) {
         PushbackReader reader = new PushbackReader(new InputStreamReader(input.open(preview), decoder));
         try {
             int first = reader.read();
-            if (first >= 0 && first != BYTE_ORDER_MARK) {
+            while (first == BYTE_ORDER_MARK) {
+                first = reader.read();
+            }
+            if (first >= 0) {
                 reader.unread(first);
             }
             return reader;
@@ -51,6 +63,12 @@ record InputText(ImportInput input, @Nullable Charset charset) {
     /** The bytes to store for a key or value in the given line. */
     Bytes bytes(String text, long line) {
         if (charset == null) {
+            if (text.chars().anyMatch(c -> c > 0xff)) {
+                throw InputMessages.malformed(
+                        line,
+                        "has an escape for a character that is not a byte",
+                        "Pass another --encoding than binary");
+            }
             return Bytes.wrap(text.getBytes(ISO_8859_1));
         }
         for (int i = 0; i < text.length(); i++) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.io.Reader;
 import java.io.StringWriter;
 import java.util.LinkedHashMap;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads records from JSON: a sequence or an array of records, an object whose fields are the keys, or the output of
- * {@code etcdctl get} or {@code ringkv scan}. Only one record is in memory at a time. Used by one thread.
+ * {@code etcdctl get}, {@code consul kv export} or {@code ringkv scan}. Only one record is in memory at a time. Used by one thread.
  */
 final class JsonRecords implements RecordParser {
     static final int MAX_DEPTH = 1000;
@@ -34,6 +35,11 @@ final class JsonRecords implements RecordParser {
 
     private static final Set<String> ETCD_RESPONSE = Set.of("header", "count", "more");
     private static final Set<String> ETCD_METADATA = Set.of("create_revision", "mod_revision", "version");
+
+    private static final String CONSUL_FORMAT = "the JSON of Consul, with values in base64";
+    private static final Set<String> CONSUL_EXPORT = Set.of("key", "flags", "value", "namespace", "partition");
+    private static final Set<String> CONSUL_METADATA = Set.of("CreateIndex", "ModifyIndex", "LockIndex");
+    private static final Pattern CONSUL_FLAGS = Pattern.compile("\\d[\\d.eE+]*|null");
 
     /** The parts of Jackson's messages that are about its own API. */
     private static final Pattern JACKSON_DETAIL =
@@ -70,7 +76,7 @@ final class JsonRecords implements RecordParser {
 
     @Override
     public void parse(Reader in, RecordSource.Sink sink) throws IOException, InterruptedException {
-        try (JsonParser parser = JSON.createParser(in)) {
+        try (JsonParser parser = JSON.createParser(JoinedText.ofJson(in))) {
             new Pass(parser, sink).read();
         }
     }
@@ -92,6 +98,24 @@ final class JsonRecords implements RecordParser {
                         .filter(name::equalsIgnoreCase)
                         .findFirst()
                         .orElse(null);
+    }
+
+    private static String json(Map<String, Field> fields) throws IOException {
+        StringWriter json = new StringWriter();
+        try (JsonGenerator out = JSON.createGenerator(json)) {
+            out.writeStartObject();
+            for (Map.Entry<String, Field> entry : fields.entrySet()) {
+                out.writeFieldName(entry.getKey());
+                Field field = entry.getValue();
+                if (field.token() == JsonToken.VALUE_STRING) {
+                    out.writeString(field.text());
+                } else {
+                    out.writeRawValue(field.text());
+                }
+            }
+            out.writeEndObject();
+        }
+        return json.toString();
     }
 
     private final class Pass {
@@ -243,27 +267,42 @@ final class JsonRecords implements RecordParser {
         }
 
         private void emitRecord(Map<String, Field> fields, long line, boolean inEtcdList, boolean mayBeMap)
-                throws InterruptedException {
+                throws IOException, InterruptedException {
             boolean etcd = inEtcdList
                     || options.format == Format.ETCD
                     || (detectsForm() && fields.containsKey("create_revision") && fields.containsKey("mod_revision"));
+            boolean consul = !etcd && isConsul(fields);
             String asMap = mayBeMap ? " To import each field as a key, pass --format object." : "";
             String keyField = find(fields, keyName);
             String valueField = find(fields, valueName);
             // etcd leaves out an empty value.
-            if (keyField == null || (valueField == null && !etcd)) {
+            if (keyField == null || (valueField == null && !etcd && !options.rowAsJson)) {
                 throw InputMessages.malformed(
                         line,
                         "has no field \"" + InputMessages.excerpt(keyField == null ? keyName : valueName) + "\""
                                 + (fields.isEmpty() ? "" : ", only " + InputMessages.list(fields.keySet())),
-                        "Choose the fields with --key-column and --value-column." + asMap);
+                        "Choose the fields with --key-column and --value-column or --row-as-json." + asMap);
             }
             Field key = Objects.requireNonNull(fields.get(keyField));
             Field value = valueField == null ? null : fields.get(valueField);
-            fields.keySet().removeIf(name -> name.equals(keyField) || name.equals(valueField));
             if (key.token().isStructStart() || key.token() == JsonToken.VALUE_NULL) {
                 throw InputMessages.malformed(
                         line, "has the key " + InputMessages.excerpt(key.text()), "Use a string or a number");
+            }
+            if (options.rowAsJson) {
+                format = "JSON records, each stored whole";
+                Bytes whole = text.bytes(json(fields), line);
+                String encoding = etcd ? ByteText.BASE64 : takeEncoding(fields, FieldEncodings.KEY_ENCODING);
+                sink.accept(line, new TransferRecord(bytes(key, encoding), whole));
+                return;
+            }
+            fields.keySet().removeIf(name -> name.equals(keyField) || name.equals(valueField));
+            if (consul) {
+                format = CONSUL_FORMAT;
+                fields.keySet().removeAll(CONSUL_METADATA);
+                fields.entrySet()
+                        .removeIf(field -> field.getKey().equalsIgnoreCase("flags")
+                                && field.getValue().text().equals("0"));
             }
             if (etcd) {
                 format = "the JSON of etcdctl, with keys and values in base64";
@@ -274,8 +313,35 @@ final class JsonRecords implements RecordParser {
             if (!fields.isEmpty() && (options.keyColumn == null || options.valueColumn == null)) {
                 warnOfIgnored(fields.keySet(), line, asMap);
             }
-            Bytes valueBytes = value == null ? Bytes.empty() : bytes(value, valueEncoding);
+            Bytes valueBytes =
+                    value == null ? Bytes.empty() : consul ? consulValue(value) : bytes(value, valueEncoding);
             sink.accept(line, new TransferRecord(bytes(key, keyEncoding), valueBytes));
+        }
+
+        /** Whether the fields are those of {@code consul kv export} or of Consul's HTTP API. */
+        private boolean isConsul(Map<String, Field> fields) {
+            if (!detectsForm() || !valueName.equalsIgnoreCase("value")) {
+                return options.format == Format.CONSUL;
+            }
+            String flags = find(fields, "flags");
+            return flags != null
+                    && CONSUL_FLAGS
+                            .matcher(Objects.requireNonNull(fields.get(flags)).text())
+                            .matches()
+                    && (fields.containsKey("ModifyIndex")
+                            || fields.keySet().stream()
+                                    .allMatch(name -> CONSUL_EXPORT.contains(name.toLowerCase(Locale.ROOT))));
+        }
+
+        /** The HTTP API writes an empty value as null. */
+        private Bytes consulValue(Field value) {
+            if (detectsForm()) {
+                messages.warn(
+                        "consul",
+                        "The records have the fields of a Consul export, so their values are decoded from base64."
+                                + " To store them as written, pass --format jsonl.");
+            }
+            return value.token() == JsonToken.VALUE_NULL ? Bytes.empty() : bytes(value, ByteText.BASE64);
         }
 
         /** Other fields than "key" and "value" are not those of an export, and an encoding is not about them. */
@@ -292,7 +358,9 @@ final class JsonRecords implements RecordParser {
                     "Ignoring the fields " + list + ", first in line " + line + "."
                             + (names.contains("valueEncoding")
                                     ? " A base64 value is marked by \"encoding\": \"base64\"."
-                                    : asMap));
+                                    : names.contains("flags") && detectsForm() && !format.equals(CONSUL_FORMAT)
+                                            ? " If this is a Consul export, pass --format consul."
+                                            : asMap));
         }
 
         private Bytes bytes(Field field, String encoding) {

@@ -2,7 +2,9 @@ package io.ringkv.cli.transfer;
 
 import io.ringkv.cli.transfer.TableRows.Row;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -11,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Finds the title, the header and the columns of keys and values in the first rows of a table. Used by one thread. */
 final class TableColumns {
-    static final String CHOOSE = "Choose two with --key-column and --value-column, by name or by number";
+    static final String CHOOSE = "Choose two with --key-column and --value-column, by name or by number,"
+            + " or store whole rows with --key-column and --row-as-json";
 
     private static final Pattern NUMBER = Pattern.compile("[1-9]\\d{0,4}");
     private static final Pattern WORDS = Pattern.compile("\\p{L}[\\p{L} _()-]{0,40}");
@@ -34,13 +37,12 @@ final class TableColumns {
      * @param maxWidth data beyond this many columns is an error
      */
     record Layout(
-            long firstLine,
-            List<String> header,
-            int key,
-            int value,
-            int keyEncoding,
-            int valueEncoding,
-            int maxWidth) {}
+            long firstLine, List<String> header, int key, int value, int keyEncoding, int valueEncoding, int maxWidth) {
+        /** The line of the header, or else of the first record. */
+        long tableLine() {
+            return header.isEmpty() ? firstLine : firstLine - 1;
+        }
+    }
 
     TableColumns(List<Row> rows, InputText text, ImportOptions options, InputMessages messages) {
         this.rows = rows;
@@ -66,6 +68,9 @@ final class TableColumns {
     }
 
     private static List<String> chosenNames(ImportOptions options) {
+        if (options.rowAsJson && options.keyColumn == null) {
+            return List.of("key");
+        }
         return Stream.of(options.keyColumn, options.valueColumn)
                 .filter(column -> column != null && !NUMBER.matcher(column).matches())
                 .toList();
@@ -88,6 +93,10 @@ final class TableColumns {
         if (header >= 0) {
             warnOfTitle(header);
             return columns(rows.get(header), true);
+        }
+        if (options.rowAsJson) {
+            throw InputMessages.malformed(
+                    1, "is not a header, which --row-as-json needs", "Add one, or pass --separator");
         }
         int start = isExport ? 0 : endOfTitle(first);
         warnOfTitle(start);
@@ -129,11 +138,11 @@ final class TableColumns {
             Row row = first < 0 ? new Row(1, List.of()) : rows.get(first);
             throw InputMessages.malformed(
                     row.line(),
-                    "is not a header with " + InputMessages.list(chosen) + ": its cells are "
-                            + InputMessages.list(names(row, text)),
+                    "is not a header with " + InputMessages.list(chosen)
+                            + (first < 0 ? "" : ": its cells are " + InputMessages.list(names(row, text))),
                     CHOOSE);
         }
-        if (options.header != null || !chosen.isEmpty()) {
+        if (options.header != null || options.rowAsJson || !chosen.isEmpty()) {
             return Boolean.FALSE.equals(options.header) ? -1 : named >= 0 && !chosen.isEmpty() ? named : first;
         }
         int header = named < 0 && first >= 0 && hasUsualNames(rows.get(first)) ? first : named;
@@ -207,8 +216,10 @@ final class TableColumns {
         List<String> cells = names(row, text);
         List<String> header = isHeader ? cells : List.of();
         int key = column(options.keyColumn, "key", header);
+        if (options.rowAsJson) {
+            return wholeRows(row, header, key);
+        }
         int value = column(options.valueColumn, "value", header);
-        boolean bothChosen = options.keyColumn != null && options.valueColumn != null;
         if (key < 0 || value < 0) {
             if (cells.size() > 2) {
                 throw InputMessages.malformed(
@@ -217,6 +228,83 @@ final class TableColumns {
             key = key >= 0 ? key : value == 0 ? 1 : 0;
             value = value >= 0 ? value : key == 0 ? 1 : 0;
         }
+        return twoColumns(row, header, key, value);
+    }
+
+    private static Layout wholeRows(Row row, List<String> header, int key) {
+        if (key >= header.size()) {
+            throw InputMessages.malformed(row.line(), "has only " + header.size() + " columns", "Correct --key-column");
+        }
+        Set<String> seen = new HashSet<>();
+        for (String name : header) {
+            if (!seen.add(name)) {
+                throw InputMessages.malformed(
+                        row.line(),
+                        "has two columns named \"" + InputMessages.excerpt(name) + "\"",
+                        "Rename one: the fields of a JSON object must differ");
+            }
+        }
+        return new Layout(row.line() + 1, header, key, -1, -1, -1, header.size());
+    }
+
+    /** Whether a row contains the names that the header gives to the columns of keys and values. */
+    boolean resemblesHeader(Row row, Layout layout) {
+        List<String> header = layout.header();
+        if (Math.max(layout.key(), layout.value()) >= header.size()) {
+            return options.header == null && hasCell(row, "key") && hasCell(row, "value");
+        }
+        return hasCell(row, header.get(layout.key()))
+                && (layout.value() < 0 || hasCell(row, header.get(layout.value())));
+    }
+
+    private boolean hasCell(Row row, String name) {
+        for (TableRows.Cell cell : row.cells()) {
+            if (text.readable(cell.text()).strip().equalsIgnoreCase(name)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Returns the layout below a row that is the header of a concatenated file; null for any other row. Such a header has
+     * the same names in any order, or else the names of keys and values among another number of columns.
+     */
+    @Nullable
+    Layout afterHeader(Row row, Layout layout) {
+        List<String> header = layout.header();
+        if (Math.max(layout.key(), layout.value()) >= header.size() || !resemblesHeader(row, layout)) {
+            return null;
+        }
+        List<String> names = names(row, text);
+        boolean otherWidth = row.cells().size() < header.size() || names.size() > header.size();
+        int key = indexOf(names, header.get(layout.key()));
+        int value = layout.value() < 0 ? -1 : indexOf(names, header.get(layout.value()));
+        if (names.equals(header)) {
+            return layout;
+        }
+        if (key < 0
+                || (value < 0 && !options.rowAsJson)
+                || endsWithHeader(names, header)
+                || (!otherWidth && header.stream().anyMatch(name -> indexOf(names, name) < 0))) {
+            return null;
+        }
+        return options.rowAsJson ? wholeRows(row, names, key) : twoColumns(row, names, key, value);
+    }
+
+    /** Whether the cells are a record and a header in one line, as after a file without a final line break. */
+    static boolean endsWithHeader(List<String> cells, List<String> header) {
+        int last = header.size() - 1;
+        return last > 0
+                && cells.size() > header.size()
+                && cells.size() <= 2 * last + 1
+                && cells.get(cells.size() - header.size()).contains(header.get(0))
+                && cells.subList(cells.size() - last, cells.size()).equals(header.subList(1, header.size()));
+    }
+
+    private Layout twoColumns(Row row, List<String> header, int key, int value) {
+        boolean isHeader = !header.isEmpty();
+        boolean bothChosen = options.keyColumn != null && options.valueColumn != null;
         // A column "encoding" alone is too common a name to be that of an export.
         boolean encoded =
                 header.contains(FieldEncodings.KEY_ENCODING) && header.contains(FieldEncodings.VALUE_ENCODING);

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 record TableDialect(char separator, boolean quotes, boolean escapes, int linesToSkip, boolean isExport) {
     /** A first line that tells Excel the separator. */
-    private static final Pattern HINT = Pattern.compile("\"?sep=([\\t\\p{Punct}&&[^\"]])\"?[\\r\\n]");
+    static final Pattern HINT = Pattern.compile("\"?sep=([\\t\\p{Punct}&&[^\"]])\"?[\\r\\n]");
 
     /**
      * How well a separator fits the first rows.
@@ -43,7 +43,13 @@ record TableDialect(char separator, boolean quotes, boolean escapes, int linesTo
     private record Survey(long quotedLine, long backslashLine) {}
 
     TableRows rows(Reader in) {
-        return new TableRows(in, separator, quotes, linesToSkip);
+        return isExport
+                ? new TableRows(in, separator, quotes, linesToSkip)
+                : joinedRows(in, separator, quotes, linesToSkip);
+    }
+
+    private static TableRows joinedRows(Reader in, char separator, boolean quotes, int linesToSkip) {
+        return new TableRows(JoinedText.ofTable(in, separator, quotes), separator, quotes, linesToSkip);
     }
 
     /** Detects whatever the options leave open. {@code start} is the beginning of the text. */
@@ -55,12 +61,9 @@ record TableDialect(char separator, boolean quotes, boolean escapes, int linesTo
             ImportOptions options,
             InputMessages messages)
             throws IOException {
-        if (options.skipLines != null && options.skipLines < 0) {
-            throw new RingKvException(ErrorCode.INVALID_ARGUMENT, "--skip-lines " + options.skipLines + " is negative");
-        }
         Matcher hint = HINT.matcher(start);
         boolean hinted = match == ExportMatch.NONE && hint.lookingAt();
-        int skip = Math.max(hinted ? 1 : 0, options.skipLines == null ? 0 : options.skipLines);
+        int skip = Math.max(hinted ? 1 : 0, options.linesToSkip());
         boolean csv = options.format == null ? named == TransferFormat.CSV : options.format == ImportOptions.Format.CSV;
         char separator;
         if (options.separator != null) {
@@ -138,7 +141,7 @@ record TableDialect(char separator, boolean quotes, boolean escapes, int linesTo
         List<Row> rows = new ArrayList<>();
         int unsplit = 0;
         try (Reader in = text.open(true)) {
-            new TableRows(in, separator, quotes, skip).sample(rows);
+            joinedRows(in, separator, quotes, skip).sample(rows);
         } catch (RingKvException misplacedQuote) {
             unsplit++; // if this separator wins all the same, the next pass reports the error
         }
@@ -166,7 +169,7 @@ record TableDialect(char separator, boolean quotes, boolean escapes, int linesTo
         long quotedLine = 0;
         long backslashLine = 0;
         try (Reader in = text.open(true)) {
-            TableRows rows = new TableRows(in, '\t', false, skip);
+            TableRows rows = joinedRows(in, '\t', false, skip);
             for (Row row = rows.next(); row != null; row = rows.next()) {
                 for (int column = 0; column < row.cells().size(); column++) {
                     String cell = row.cells().get(column).text();
@@ -190,7 +193,7 @@ record TableDialect(char separator, boolean quotes, boolean escapes, int linesTo
 
     private static boolean parsesWithQuotes(InputText text, int skip) throws IOException {
         try (Reader in = text.open(true)) {
-            TableRows rows = new TableRows(in, '\t', true, skip);
+            TableRows rows = joinedRows(in, '\t', true, skip);
             Row row = rows.next();
             while (row != null) {
                 row = rows.next();

@@ -1,24 +1,38 @@
 package io.ringkv.cli.transfer;
 
+import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.transfer.TableRows.Cell;
 import io.ringkv.cli.transfer.TableRows.Row;
 import io.ringkv.client.Bytes;
 import java.io.IOException;
 import java.io.Reader;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Reads records from CSV or TSV, and warns of cells that can be read in another way. Used by one thread. */
 final class TableRecords implements RecordParser {
     private static final Pattern TOTAL = Pattern.compile("(?i)(grand )?totals?:?");
 
+    /** Unlike {@code #fff}, this cannot be data that was misread. */
+    private static final Pattern PLAIN_COMMENT = Pattern.compile("#(?!\\w)");
+
     private final InputText text;
     private final TableDialect dialect;
     private final ImportOptions options;
     private final InputMessages messages;
-    private final TableColumns.Layout layout;
+    private final TableColumns columns;
+    private final TableColumns.Layout firstLayout;
     private final boolean trim;
+
+    /** The rows above the table, which a concatenated file may repeat. */
+    private final List<List<Cell>> title;
+
+    /** Changes at the header of each concatenated file. */
+    private TableColumns.Layout layout;
 
     /** Previews the first rows to find the header and the columns. */
     TableRecords(InputText text, TableDialect dialect, ImportOptions options, InputMessages messages)
@@ -31,7 +45,13 @@ final class TableRecords implements RecordParser {
         try (Reader in = text.open(true)) {
             dialect.rows(in).sample(sample);
         }
-        this.layout = new TableColumns(sample, text, options, messages).layout(dialect.isExport());
+        this.columns = new TableColumns(sample, text, options, messages);
+        this.firstLayout = columns.layout(dialect.isExport());
+        this.layout = firstLayout;
+        this.title = sample.stream()
+                .filter(row -> row.line() < firstLayout.tableLine())
+                .map(Row::cells)
+                .toList();
         this.trim = options.trim != null ? options.trim : dialect.separator() != '\t' && isPadded(sample);
         if (trim && options.trim == null) {
             messages.warn(
@@ -52,23 +72,72 @@ final class TableRecords implements RecordParser {
     @Override
     public void parse(Reader in, RecordSource.Sink sink) throws IOException, InterruptedException {
         TableRows rows = dialect.rows(in);
+        layout = firstLayout;
+        long used = 0;
+        long skipped = 0;
+        long firstSkipped = 0;
         for (Row row = rows.next(); row != null; row = rows.next()) {
-            if (row.line() < layout.firstLine()
-                    || (dialect.isExport() ? row.cells().isEmpty() : row.width() == 0)) {
+            if ((dialect.isExport() ? row.cells().isEmpty() : row.width() == 0) || isSeparatorHint(row)) {
                 continue;
             }
-            if (row.cells().size() == 1 && row.isComment()) {
-                messages.warn("comment", "Skipped line " + row.line() + " and any other comments that begin with #.");
-            } else {
-                sink.accept(row.line(), record(row));
+            if (row.line() >= firstLayout.tableLine() && !skipsText(row)) {
+                used++;
+                if (row.line() >= firstLayout.firstLine() && !skipsHeader(row)) {
+                    sink.accept(row.line(), record(row));
+                }
+            } else if (!PLAIN_COMMENT.matcher(row.cells().get(0).text()).lookingAt()) {
+                firstSkipped = skipped == 0 ? row.line() : firstSkipped;
+                skipped++;
             }
         }
+        if (skipped > used && options.skipLines == null) {
+            throw InputMessages.malformed(
+                    firstSkipped,
+                    "and most others (" + skipped + " of " + (skipped + used)
+                            + " lines) would be skipped, because they do not fit a table separated by "
+                            + TableDialect.nameOf(dialect.separator()),
+                    "Pass --format or --separator for another format, or --skip-lines if they are a title");
+        }
+    }
+
+    private boolean isSeparatorHint(Row row) {
+        String first = row.cells().get(0).text();
+        return dialect.linesToSkip() > 0
+                && row.width() == 1
+                && (first.equals("sep=") || first.equals("sep=" + dialect.separator()));
+    }
+
+    /** Skips a comment or a repeated title, with a warning. */
+    private boolean skipsText(Row row) {
+        Cell first = row.cells().get(0);
+        if ((row.cells().size() == 1 || dialect.separator() == '=')
+                && !first.quoted()
+                && first.text().startsWith("#")) {
+            messages.warn("comment", "Skipped line " + row.line() + " and any other comments that begin with #.");
+            return true;
+        }
+        if (title.contains(row.cells())) {
+            messages.warn("titles", "Skipped line " + row.line() + " and any other repetitions of the title.");
+            return true;
+        }
+        return false;
+    }
+
+    /** Skips the header of a concatenated file, with a warning, and adopts its columns. */
+    private boolean skipsHeader(Row row) {
+        TableColumns.Layout next = columns.afterHeader(row, layout);
+        if (next == null) {
+            return false;
+        }
+        layout = next;
+        messages.warn("headers", "Skipped line " + row.line() + " and any other headers of joined files.");
+        return true;
     }
 
     private TransferRecord record(Row row) {
         checkWidth(row);
         Bytes key = bytes(row, layout.key(), layout.keyEncoding());
-        Bytes value = bytes(row, layout.value(), layout.valueEncoding());
+        Bytes value = options.rowAsJson ? json(row) : bytes(row, layout.value(), layout.valueEncoding());
         String keyCell = row.cells().get(layout.key()).text();
         if (options.encoding == null
                 && (keyCell.indexOf(0) >= 0
@@ -79,25 +148,47 @@ final class TableRecords implements RecordParser {
                     "Line " + row.line() + " is not UTF-8 text; its bytes are stored as they are. If the input has"
                             + " another encoding, name it, as in --encoding windows-1252; if not, pass --encoding binary.");
         }
-        if (!dialect.isExport() && (TOTAL.matcher(keyCell).matches() || repeatsHeader(row, keyCell))) {
+        if (options.encoding == null && keyCell.startsWith(ExportMatch.UTF_8_BYTE_ORDER_MARK)) {
+            messages.warn(
+                    "mark",
+                    "The key in line " + row.line() + " begins with a byte order mark, which is kept as in an export.");
+        }
+        if (!dialect.isExport()
+                && (TOTAL.matcher(keyCell).matches() || row.isComment() || columns.resemblesHeader(row, layout))) {
             messages.warn(
                     "total",
                     "Line " + row.line() + " (" + InputMessages.list(TableColumns.names(row, text)) + ") looks like"
-                            + " a total or a header, but is imported as a record.");
+                            + " a total, a comment or a header, but is imported as a record.");
         }
         return new TransferRecord(key, value);
     }
 
-    /** As in files that were concatenated, each perhaps with a byte order mark. */
-    private boolean repeatsHeader(Row row, String keyCell) {
-        List<String> header = layout.header();
-        return Math.max(layout.key(), layout.value()) < header.size()
-                && keyCell.endsWith(header.get(layout.key()))
-                && row.cells().get(layout.value()).text().equals(header.get(layout.value()));
+    /** Every cell becomes a string: a guessed type would change values such as 007. */
+    private Bytes json(Row row) {
+        Map<String, @Nullable Object> object = new LinkedHashMap<>();
+        for (int column = 0; column < layout.header().size(); column++) {
+            String name = layout.header().get(column);
+            if (text.charset() != null) {
+                name = text.bytes(name, layout.tableLine()).toUtf8();
+            }
+            object.put(
+                    name,
+                    bytes(row, column, -1)
+                            .asUtf8()
+                            .orElseThrow(() -> InputMessages.malformed(
+                                    row.line(),
+                                    "is not valid UTF-8",
+                                    "Name its encoding, as in --encoding windows-1252")));
+        }
+        return Bytes.utf8(JsonTree.compact(object));
     }
 
     private void checkWidth(Row row) {
-        int needed = Math.max(layout.key(), layout.value()) + 1;
+        int needed = options.rowAsJson ? layout.header().size() : Math.max(layout.key(), layout.value()) + 1;
+        if (row.width() > layout.maxWidth()
+                && TableColumns.endsWithHeader(TableColumns.names(row, text), layout.header())) {
+            throw InputMessages.malformed(row.line(), "has other cells before a header", InputMessages.END_EACH_FILE);
+        }
         if (row.cells().size() == 1 && needed > 1) {
             throw InputMessages.malformed(
                     row.line(),
@@ -167,7 +258,10 @@ final class TableRecords implements RecordParser {
     public String format() {
         return "a table separated by " + TableDialect.nameOf(dialect.separator())
                 + (layout.header().isEmpty() ? ", without" : ", with") + " a header; keys in column "
-                + (layout.key() + 1) + ", values in column " + (layout.value() + 1)
+                + (firstLayout.key() + 1)
+                + (options.rowAsJson
+                        ? ", whole rows as JSON values"
+                        : ", values in column " + (firstLayout.value() + 1))
                 + (dialect.quotes() ? "; quotes" : "") + (dialect.escapes() ? "; escapes" : "")
                 + (trim ? "; trimmed" : "");
     }

@@ -13,6 +13,10 @@ import java.io.SequenceInputStream;
 import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Random;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** All inputs are nameless, so only their content decides. */
+/** Most inputs are nameless, so that only their content decides. */
 final class ImportReaderTest {
     /**
      * An input and its result.
@@ -46,6 +50,14 @@ final class ImportReaderTest {
                 "Stock,\n,\np,7\nq,8\n",
                 "# made on 1 May, by me\np,7\n# and\nq,8\n",
                 "Stock\nValue ;Note;KEY\n7;x,y;p\n8;;q\n",
+                "# note\nexport p=7 # seven\r\n\r\n\ufeffq='8'",
+                "! note\rp = 7\rq : \\\r  8\r",
+                "[{\"key\":\"p\",\"flags\":0,\"value\":\"Nw==\"}]\ufeff[{\"key\":\"q\",\"flags\":0,\"value\":\"OA==\"}]",
+                "\ufeffkey,value\np,7\n\ufeff\"Value\",\"Key\"\n8,q\n",
+                "key\tvalue\np\t7\n\ufeffkey\tvalue\nq\t8\n",
+                "key,value\np,7\nkey,note,value\nq,x,8\n",
+                "sep=;\nStock;\nid;name\np;7\nsep=;\nStock;\nid;name\nq;8\n",
+                "p,7\n\ufeffq,8\n",
                 "id,name\np,7\nq,8\n",
                 "value\tkey\n7\tp\n8\tq\n",
                 "{\"key\":\"p\",\"value\":7}\r{\"Value\":\"8\",\"Key\":\"q\"}",
@@ -133,8 +145,104 @@ final class ImportReaderTest {
                 new Case("{\"p\":" + "[".repeat(JsonRecords.MAX_DEPTH), "", "maximum allowed (1000)"));
     }
 
+    static Stream<Case> settings() {
+        return Stream.of(
+                new Case("A=1\nB=\n\nC=x,y=z#1\n", "A=1|B=|C=x,y=z#1", ""),
+                new Case("A=\"x\\n\\\"\n# y\" # z\nB='\\n$C'", "A=x\n\"\n# y|B=\\n$C", "", "--format", "env"),
+                new Case("a='x'\n", "a='x'", "which are kept", "--format", "properties"),
+                new Case("A=${B}/x\n", "A=${B}/x", "does not expand"),
+                new Case("a.b=\"x\"\n", "a.b=\"x\"", "read as in a .properties file"),
+                new Case("a\\ b:\\u00e9\\\\\nc=1,\\\n #2", "a b=\u00e9\\|c=1,#2", "", "--format", "properties"),
+                new Case("a.b=C:\\data\n", "a.b=C:data", "is dropped"),
+                new Case("a.b=C:\\users\n", "", "four hexadecimal digits"),
+                new Case("A=1\nB=\"x\nC=2\n", "", "Line 2 opens a quote"),
+                new Case("A=\"x\"y\n", "", "after its closing quote"),
+                new Case("A=1\nB\n", "", "Line 2 is not KEY=VALUE"),
+                new Case("A=1\ufeffB=2\n", "", "end each of them"),
+                new Case("[db]\nport=1\n", "", "INI file"),
+                new Case("A=x,y\n", "", "--format csv"),
+                new Case("key,value\na=1,x\nb=2,y\n", "a=1=x|b=2=y", "a header"),
+                new Case("a=1\n# b=2\n#c=3\n", "a=1", "comments", "--separator", "="),
+                new Case("A=1\n", "", "do not apply", "--format", "env", "--header"));
+    }
+
+    static Stream<Case> consul() {
+        return Stream.of(
+                new Case("[{\"key\":\"p\",\"flags\":4.0,\"value\":\"Nw==\"}]", "p=7", "Ignoring the fields \"flags\""),
+                new Case("[{\"Key\":\"p/\",\"Flags\":0,\"Value\":null,\"ModifyIndex\":3}]", "p/=", "Consul"),
+                new Case("[{\"key\":\"p\",\"value\":\"Nw==\"}]", "p=7", "", "--format", "consul"),
+                new Case("[{\"key\":\"p\",\"flags\":0,\"value\":\"a b\"}]", "", "--format jsonl"),
+                new Case("[{\"key\":\"p\",\"flags\":0,\"value\":\"Nw==\"}]", "p=Nw==", "flags", "--format", "jsonl"));
+    }
+
+    static Stream<Case> wholeRows() {
+        String[] byId = {"--row-as-json", "--key-column", "id"};
+        return Stream.of(
+                new Case("id;a;b\n007;\"x\"\"\";\n", "007={\"id\":\"007\",\"a\":\"x\\\"\",\"b\":\"\"}", "", byId),
+                new Case(
+                        "id,a\n1,x\na,id\ny,2\n",
+                        "1={\"id\":\"1\",\"a\":\"x\"}|2={\"a\":\"y\",\"id\":\"2\"}",
+                        "joined",
+                        byId),
+                new Case("a\tb\nc\td\n", "d={\"a\":\"c\",\"b\":\"d\"}", "", "--row-as-json", "--key-column", "2"),
+                new Case("{\"id\":\"p\", \"a\":[1.50]}", "p={\"id\":\"p\",\"a\":[1.50]}", "", byId),
+                new Case("id,a,a\n1,2,3\n", "", "two columns named \"a\"", byId),
+                new Case("id,a,b\n1,2\n", "", "2 columns instead of 3", byId),
+                new Case("a,id\nx,1a,id\ny,2\n", "", "end each of them", byId),
+                new Case("id,a\n1,2\n", "", "--key-column", "--row-as-json"),
+                new Case("id,a\n1,2\n", "", "cannot be combined", "--row-as-json", "--no-header"));
+    }
+
+    static Stream<Case> joinedOrSkipped() {
+        return Stream.of(
+                new Case("p,\"\"\"\n\ufeff7\"\n", "p=\"\n\ufeff7", ""),
+                new Case("{\"p\":\"\\\"\ufeff\"}\ufeff{\"q\":8}", "p=\"\ufeff|q=8", "", "--format", "object"),
+                new Case("key,value,keyEncoding,encoding\n\"key\",\"value\",,\n", "key=value", "imported as a record"),
+                new Case("key,value\np,7key,value\nq,8\n", "", "end each of them"),
+                new Case("a: 1\nb: 2\n\nc: 3,4\n", "", "(2 of 3 lines) would be skipped"),
+                new Case("#fff white\n#000 black\n", "", "would be skipped"),
+                new Case("Stock\nMay\n\np,7\n", "p=7", "", "--skip-lines", "2"),
+                new Case("# a\n# b\np,7\n", "p=7", "Skipped lines 1 to 2"));
+    }
+
     @ParameterizedTest
-    @MethodSource({"tables", "json"})
+    @ValueSource(strings = {".env", "conf/app.ENV", ".env.local", "app.env.gz", "app.properties"})
+    void theNameOfASettingsFileDecidesItsSyntax(String name) throws InterruptedException {
+        Imported imported = Imported.of("A=x,y # z\n".getBytes(UTF_8), name);
+
+        assertThat(imported.pairs()).containsExactly(name.endsWith("properties") ? "A=x,y # z" : "A=x,y");
+        assertThat(imported.messages()).isEmpty();
+    }
+
+    @Test
+    void whatPropertiesStoresIsReadBack() throws Exception {
+        String alphabet = "au \t\n\r\f\\=:#![]\"\u00e9\ufeff";
+        Random random = new Random(1);
+        Supplier<String> text = () -> random.ints(6, 0, alphabet.length())
+                .mapToObj(i -> alphabet.substring(i, i + 1))
+                .collect(Collectors.joining());
+        Properties stored = new Properties();
+        IntStream.range(0, 1000).forEach(i -> stored.setProperty(text.get(), text.get()));
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        stored.store(file, "note");
+
+        Map<String, String> read = Imported.of(file.toByteArray(), "a.properties").records().stream()
+                .collect(Collectors.toMap(r -> r.key().toUtf8(), r -> r.value().toUtf8()));
+
+        assertThat(read).isEqualTo(Map.copyOf(stored));
+    }
+
+    @Test
+    void plainTextAfterGzipIsRefused() throws Exception {
+        InputStream both = new SequenceInputStream(
+                new ByteArrayInputStream(gzip("p,7\n".getBytes(UTF_8))),
+                new ByteArrayInputStream("q,8\n".getBytes(UTF_8)));
+
+        assertThat(Imported.of(both, "-").messages()).contains("INPUT_MALFORMED", "follows the gzip data");
+    }
+
+    @ParameterizedTest
+    @MethodSource({"tables", "json", "settings", "consul", "wholeRows", "joinedOrSkipped"})
     void guessesAreReportedAndCanBeOverridden(Case expected) throws InterruptedException {
         Imported imported = Imported.of(expected.input().getBytes(UTF_8), "-", expected.options());
 
@@ -179,7 +287,7 @@ final class ImportReaderTest {
     @Test
     void aStreamIsReadBeyondItsPreview() throws InterruptedException {
         String value = "v".repeat(1_000_000);
-        for (String row : List.of("k%d\t%s\n", "k%d,\"%s\"\n")) {
+        for (String row : List.of("k%d\t%s\n", "k%d=%s\n", "k%d,\"%s\"\n")) {
             String rows =
                     IntStream.range(0, 6).mapToObj(i -> row.formatted(i, value)).collect(Collectors.joining());
 
@@ -223,6 +331,7 @@ final class ImportReaderTest {
     static Stream<List<String>> endless() {
         return Stream.of(
                 List.of("p,\"", "x", "8388608"),
+                List.of("A=\"", "x\n", "8388608"),
                 List.of("p,7", ",", "16384"),
                 List.of("{\"p\":\"", "x", "8388608"),
                 List.of("{\"p\":[", "\"" + "x".repeat(999) + "\",", "8388608"));
