@@ -1,5 +1,6 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.hint.OtherTools;
 import io.ringkv.cli.output.JsonTree;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.cli.output.TerminalText;
@@ -98,9 +99,13 @@ final class ErrorReports implements IExecutionExceptionHandler, IParameterExcept
         String problem = flag
                 ? "Unknown flag '" + word + "'"
                 : expectsCommand ? "Unknown command '" + word + "'" : "Unexpected argument '" + word + "'";
+        String equivalent = OtherTools.advice(
+                command.getCommandSpec(),
+                expectsCommand ? command.getUnmatchedArguments().get(0) : word);
+        String hint = equivalent != null ? equivalent + ". " : nearest != null ? "Did you mean " + nearest + "? " : "";
         return RingKvException.builder(flag ? ErrorCode.UNKNOWN_FLAG : ErrorCode.INVALID_ARGUMENT)
                 .sentence(problem)
-                .advice(nearest == null ? seeHelp : "Did you mean " + nearest + "? " + seeHelp)
+                .advice(hint + seeHelp)
                 .build();
     }
 

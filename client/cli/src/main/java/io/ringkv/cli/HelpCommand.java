@@ -1,9 +1,11 @@
 package io.ringkv.cli;
 
+import io.ringkv.cli.hint.OtherTools;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Objects;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Help.Ansi;
@@ -26,7 +28,8 @@ final class HelpCommand extends RingKvTask {
             if (next == null) {
                 throw RingKvException.builder(ErrorCode.INVALID_ARGUMENT)
                         .sentence("Unknown command '" + String.join(" ", words) + "'")
-                        .advice("See ringkv help")
+                        .advice(Objects.requireNonNullElse(
+                                OtherTools.advice(command.getCommandSpec(), word), "See ringkv help"))
                         .build();
             }
             command = next;

@@ -4,15 +4,21 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.output.Table;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.common.error.RingKvException;
+import io.ringkv.common.text.NearestName;
 import io.ringkv.rpc.AccessChange;
 import io.ringkv.rpc.AccessQuestion;
 import io.ringkv.rpc.AccessReport;
+import io.ringkv.rpc.AccessRules;
 import io.ringkv.rpc.ChangeReply;
 import io.ringkv.rpc.ChangeRequest;
 import io.ringkv.rpc.Question;
+import io.ringkv.rpc.Role;
+import io.ringkv.rpc.User;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** Base class of the commands that change the access rules. */
@@ -44,7 +50,28 @@ abstract class AccessCommand extends ClientCommand {
             console.line(token != null ? token : reply.getChanged() ? done() : "Nothing changed: " + unchanged());
             reply.getNoticesList().forEach(console::warn);
         }
+        AccessChange change = request.getChangeAccess();
+        if (!reply.getChanged() && (change.getDeleteUser() || change.getDeleteRole())) {
+            // The exit code is 0, so a misspelled name could leave access in place unnoticed.
+            String kind = change.getDeleteUser() ? "user" : "role";
+            console.warn(
+                    "No " + kind + " was deleted. " + suggestion(client, change) + "See ringkv " + kind + " list.");
+        }
         return 0;
+    }
+
+    private String suggestion(RingKvClient client, AccessChange deletion) throws InterruptedException {
+        AccessRules rules;
+        try {
+            rules = report(client, timeout()).getRules();
+        } catch (ExecutionException | RingKvException e) {
+            return ""; // the command itself has succeeded
+        }
+        List<String> names = deletion.getDeleteUser()
+                ? rules.getUsersList().stream().map(User::getName).toList()
+                : rules.getRolesList().stream().map(Role::getName).toList();
+        String nearest = NearestName.find(deletion.getName(), names);
+        return nearest == null ? "" : "Did you mean " + nearest + "? ";
     }
 
     abstract AccessChange.Builder change();
@@ -63,7 +90,7 @@ abstract class AccessCommand extends ClientCommand {
         return null;
     }
 
-    static AccessReport report(RingKvClient client, Duration timeout) throws Exception {
+    static AccessReport report(RingKvClient client, Duration timeout) throws InterruptedException, ExecutionException {
         Question question = Question.newBuilder()
                 .setAccess(AccessQuestion.getDefaultInstance())
                 .build();

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
         subcommands = ClientSweepCommand.class,
         description = {
             "Benchmark a running cluster with N callers in this process, each with one operation in" + " flight.",
-            "Writes keys that start with bench/. Warm the servers up first: a JVM is slow during "
+            "Writes keys that start with bench/, and leaves them. Warm the servers up first: a JVM is slow during "
                     + "its first minute.",
             "With --during, measures how a cluster change affects the load."
         },
@@ -128,6 +128,7 @@ public final class BenchCommand extends ClientCommand {
         check();
         BenchData data = data();
         ProcessCpu servers = directory == null ? ProcessCpu.none() : ProcessCpu.ofServersIn(directory);
+        console.say(data.cleanupNotice());
         console.say("loading " + keys + " keys");
         Target target = Target.of(client);
         DataLoad.run(target, data);

@@ -1,5 +1,6 @@
 package io.ringkv.cli.bench;
 
+import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
 import java.nio.ByteBuffer;
 
@@ -20,6 +21,12 @@ public record BenchData(int keys, int keyBytes, int valueBytes) {
             throw new IllegalArgumentException("bench data: " + keys + " keys of " + keyBytes + " bytes with values of "
                     + valueBytes + " (expected: 1 key or more, keys of " + SHORTEST_KEY + " bytes or more)");
         }
+    }
+
+    /** Says which keys a benchmark leaves behind. Printed before loading, because a run may be interrupted. */
+    String cleanupNotice() {
+        return "The keys " + ByteText.visible(keyNumber(0)) + " to " + ByteText.visible(keyNumber(keys - 1L))
+                + " stay in the cluster after this run. To delete them: ringkv del --prefix " + PREFIX;
     }
 
     /** The key that a random number selects. */

@@ -60,6 +60,7 @@ final class ClientSweepCommand extends ClientCommand {
         BenchCommand.checkNoOptionsBefore(spec());
         Sweep.checkRange("--clients", clients, MOST_CLIENTS);
         Sweep sweep = new Sweep("clients", keys, warmUp, time, out, console);
+        console.say(sweep.data().cleanupNotice());
         sweep.load(client);
         sweep.warmUp(client);
         for (int number : clients) {

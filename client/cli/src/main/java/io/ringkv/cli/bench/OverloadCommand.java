@@ -123,6 +123,7 @@ public final class OverloadCommand extends ClientCommand {
                         ? List.of()
                         : ProcessCpu.ofServersIn(directory).pids());
         BenchData data = new BenchData(keys, KEY_BYTES, VALUE_BYTES);
+        console.say(data.cleanupNotice());
         console.say("loading " + keys + " keys");
         DataLoad.run(Target.of(client), data);
         List<AsyncCallers.Result> usual = new ArrayList<>();

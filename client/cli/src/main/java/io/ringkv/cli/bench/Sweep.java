@@ -67,6 +67,10 @@ public final class Sweep {
         }
     }
 
+    BenchData data() {
+        return data;
+    }
+
     /** Writes all keys. */
     public void load(RingKvClient client) throws InterruptedException {
         console.say("loading " + data.keys() + " keys");

@@ -1,6 +1,7 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.Scan;
@@ -21,6 +22,9 @@ public final class CountCommand extends RangeCommand {
             for (; scan.hasNext(); scan.next()) {
                 count++;
             }
+        }
+        if (count == 0) {
+            Wildcards.hint(range(consistency).prefix(), console);
         }
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();

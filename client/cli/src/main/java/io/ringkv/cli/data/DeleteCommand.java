@@ -1,6 +1,7 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.DeleteResult;
@@ -72,6 +73,9 @@ public final class DeleteCommand extends WriteCommand {
             results.add(object);
         }
         report(console, existed, results);
+        if (existed == 0) {
+            parsed.forEach(key -> Wildcards.hint(key, console));
+        }
         return existed > 0 ? 0 : ExitCode.NOT_FOUND.value();
     }
 
@@ -90,6 +94,9 @@ public final class DeleteCommand extends WriteCommand {
             return exitCodeMidway(e);
         }
         report(console, deleted, List.of());
+        if (isEmpty) {
+            Wildcards.hint(range.prefix(), console);
+        }
         return deleted > 0 ? 0 : ExitCode.NOT_FOUND.value();
     }
 

@@ -1,6 +1,7 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.client.Bytes;
@@ -62,6 +63,9 @@ public final class GetCommand extends ReadCommand {
         }
         if (prefix.given()) {
             long printed = listing.print(client, range(prefix.or(key), "", "", consistency), console);
+            if (printed == 0) {
+                Wildcards.hint(arguments().bytes(prefix.or(key)), console);
+            }
             return printed > 0 ? 0 : ExitCode.NOT_FOUND.value();
         }
         if (key == null || listing.given()) {
@@ -77,11 +81,7 @@ public final class GetCommand extends ReadCommand {
         if (remark != null && !console.json()) {
             console.say(remark);
         }
-        KeyValue entry = result.entry()
-                .orElseThrow(() -> new RingKvException(
-                        ErrorCode.KEY_NOT_FOUND,
-                        "The key \"" + ByteText.visible(keyBytes) + "\" "
-                                + (revision == null ? "does not exist" : "did not exist at revision " + revision)));
+        KeyValue entry = result.entry().orElseThrow(() -> notFound(keyBytes));
         if (console.json()) {
             Map<String, @Nullable Object> document = Console.document();
             document.putAll(describe(entry, true));
@@ -100,6 +100,14 @@ public final class GetCommand extends ReadCommand {
                     + result.freshness().shard());
         }
         return 0;
+    }
+
+    private RingKvException notFound(Bytes missing) {
+        RingKvException.Builder failure = RingKvException.builder(ErrorCode.KEY_NOT_FOUND)
+                .sentence("The key \"" + ByteText.visible(missing) + "\" "
+                        + (revision == null ? "does not exist" : "did not exist at revision " + revision));
+        Wildcards.advice(missing).ifPresent(failure::advice);
+        return failure.build();
     }
 
     private GetResult getAt(RingKvClient client, Bytes key, long at) throws InterruptedException, ExecutionException {

@@ -1,6 +1,7 @@
 package io.ringkv.cli.data;
 
 import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.client.Consistency;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.client.ScanRequest;
@@ -43,18 +44,25 @@ public final class ScanCommand extends RangeCommand {
 
     @Override
     int read(RingKvClient client, Consistency consistency, Console console) {
-        if (!snapshot) {
-            listing.print(client, range(consistency), console);
-            return 0;
+        ScanRequest range = range(consistency);
+        long printed = snapshot ? printSnapshot(client, consistency, console) : listing.print(client, range, console);
+        if (printed == 0) {
+            Wildcards.hint(range.prefix(), console);
+            if (range.prefix().asUtf8().orElse("").equals("0")) {
+                console.say("The argument is a key prefix, not a cursor. To list all keys, use ringkv scan.");
+            }
         }
+        return 0;
+    }
+
+    private long printSnapshot(RingKvClient client, Consistency consistency, Console console) {
         if (consistency != Consistency.LINEARIZABLE) {
             throw new RingKvException(
                     ErrorCode.INVALID_ARGUMENT, "--snapshot is linearizable; leave out --consistency");
         }
         ScanRequest request = listing.restrict(range(consistency), console);
         try (Cut cut = Cut.take(Shards.of(client), timeout())) {
-            listing.print(cut.scan(request), console);
+            return listing.print(cut.scan(request), console);
         }
-        return 0;
     }
 }

@@ -5,7 +5,9 @@ import io.ringkv.cli.ConnectionOptions;
 import io.ringkv.cli.CredentialOptions;
 import io.ringkv.cli.Main;
 import io.ringkv.cli.TlsFlags;
+import io.ringkv.cli.hint.OtherTools;
 import io.ringkv.cli.output.ByteText;
+import io.ringkv.cli.output.TerminalText;
 import io.ringkv.cli.shell.LineParser.Call;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
@@ -22,6 +24,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -91,7 +94,7 @@ final class Interpreter {
     /** Runs a {@code ringkv} command, whose name may have several words. */
     int execute(String name, List<String> arguments) {
         Call named = LineParser.parse(name, Syntax.LINES, model()).get(0);
-        return execute(new Call(named.spec(), named.path(), arguments));
+        return execute(new Call(named.spec(), named.path(), arguments, null));
     }
 
     private int execute(Call call) {
@@ -114,7 +117,12 @@ final class Interpreter {
         words.addAll(call.arguments());
         noInput.reset(call.spec().name());
         try {
-            return commands().execute(words.toArray(String[]::new));
+            int exitCode = commands().execute(words.toArray(String[]::new));
+            String option = call.optionInValue();
+            if (exitCode == 0 && option != null) {
+                warnOfOptionInValue(call.spec(), option);
+            }
+            return exitCode;
         } finally {
             otherClients.forEach(RingKvClient::close);
             otherClients.clear();
@@ -122,6 +130,17 @@ final class Interpreter {
                 forgetCommands();
             }
         }
+    }
+
+    /** Warns even with {@code --quiet}, because the key may lack the TTL or lease that the user wanted. */
+    private void warnOfOptionInValue(CommandSpec put, String option) {
+        String advice = Objects.requireNonNullElse(
+                OtherTools.advice(put, option), "Write options before the key, as in put --ttl 30s KEY VALUE");
+        commands()
+                .getErr()
+                .println(TerminalText.escape(
+                        "Warning: " + option + " became part of the value, and was not applied as an option. " + advice
+                                + ". If the value is right, put -- KEY VALUE avoids this warning."));
     }
 
     private static void checkFitsTransaction(Call call) {

@@ -4,6 +4,7 @@ import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
@@ -19,8 +20,17 @@ final class LineParser {
      *
      * @param path the words up to the last that names a {@code ringkv} command; empty if none does
      * @param arguments the words after those
+     * @param optionInValue a word in the value of {@code put} that was probably meant as an option
      */
-    record Call(CommandSpec spec, List<String> path, List<String> arguments) {}
+    record Call(
+            CommandSpec spec,
+            List<String> path,
+            List<String> arguments,
+            @Nullable String optionInValue) {}
+
+    /** The end of a value that looks like a long option, or like an option of Redis's SET. */
+    private static final Pattern TRAILING_OPTION =
+            Pattern.compile("--[a-zA-Z][^ ]*+( [^ ]++)?|(?i:[ep]x(at)? [0-9]++|nx)|XX|KEEPTTL");
 
     /** The characters that a backslash escapes in a script for {@code dev}. */
     private static final String ESCAPED = " \t\n\"';\\";
@@ -29,6 +39,7 @@ final class LineParser {
     private final Syntax syntax;
     private final CommandSpec root;
     private int position;
+    private @Nullable String optionInValue;
 
     /** After one unbalanced bracket, no further ones are matched, so that parsing takes linear time. */
     private boolean matchesBrackets = true;
@@ -63,6 +74,7 @@ final class LineParser {
         if (peek().equals(root.name())) {
             position += root.name().length();
         }
+        optionInValue = null;
         CommandSpec spec = root;
         List<String> path = new ArrayList<>();
         List<String> arguments = new ArrayList<>();
@@ -83,7 +95,7 @@ final class LineParser {
         while (hasWord()) {
             arguments.add(word());
         }
-        return new Call(spec, path, arguments);
+        return new Call(spec, path, arguments, optionInValue);
     }
 
     /** Puts the options first, so that neither key nor value can be mistaken for one. */
@@ -114,9 +126,23 @@ final class LineParser {
         }
         position = start;
         int end = start;
+        String previous = "";
+        String last = "";
         while (hasWord()) {
+            if (put != null && optionInValue == null && nextOption(put) != null) {
+                optionInValue = peek();
+            }
+            previous = last;
+            last = peek();
             String unused = typedWord(false);
             end = position;
+        }
+        if (put != null && optionInValue == null) {
+            if (TRAILING_OPTION.matcher(previous + " " + last).matches()) {
+                optionInValue = previous;
+            } else if (TRAILING_OPTION.matcher(last).matches()) {
+                optionInValue = last;
+            }
         }
         return text.substring(start, end);
     }

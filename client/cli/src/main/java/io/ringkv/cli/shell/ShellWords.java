@@ -38,6 +38,16 @@ final class ShellWords {
 
     private static final List<String> NOT_IN_TRANSACTION = List.of("begin", "connect", "disconnect", "add");
 
+    /** Together with {@link #HELP} and the prompt, this fits a terminal of 80 by 24 characters. */
+    private static final String OVERVIEW = """
+            Common commands (help all lists every command):
+              Keys        put, get, del, cas, incr, mget, scan, count, ttl, txn
+              Coordinate  watch, history, lease, lock, elect
+              Transfer    import, export, backup
+              Inspect     status, doctor, locate, ring, keyrange, keyrange_read
+              Administer  cluster, server, manager, shard, user, role, auth
+            """;
+
     private static final String HELP = """
             In the shell:
               connect HOST PORT        Use the cluster of this server or manager.
@@ -63,12 +73,13 @@ final class ShellWords {
     }
 
     int help(List<String> words) {
-        if (!words.isEmpty() && !NAMES.contains(words.get(0))) {
-            return interpreter.execute("help", words);
-        }
         if (words.isEmpty()) {
-            int unusedExitCode = interpreter.execute("help", words);
+            interpreter.print(OVERVIEW);
+        } else if (words.equals(List.of("all"))) {
+            int unusedExitCode = interpreter.execute("help", List.of());
             interpreter.print("");
+        } else if (!NAMES.contains(words.get(0))) {
+            return interpreter.execute("help", words);
         }
         interpreter.print(HELP);
         return 0;

@@ -2,6 +2,7 @@ package io.ringkv.cli.transfer;
 
 import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
+import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.KeyValue;
 import io.ringkv.client.RingKvClient;
@@ -46,13 +47,16 @@ public final class ExportCommand extends ClientCommand {
 
     @Override
     protected int run(RingKvClient client, Console console) throws IOException {
-        output.write(sink -> scan(client, sink), context(), console);
+        output.write(sink -> scan(client, sink, console), context(), console);
         return 0;
     }
 
-    private void scan(RingKvClient client, ExportOutput.Sink sink) throws IOException {
+    private void scan(RingKvClient client, ExportOutput.Sink sink, Console console) throws IOException {
         try (Scan scan =
                 client.blocking().scan(ScanRequest.prefix(output.prefix()).withTimeout(timeout()))) {
+            if (!scan.hasNext()) {
+                Wildcards.hint(output.prefix(), console);
+            }
             while (scan.hasNext()) {
                 KeyValue entry = scan.next();
                 sink.accept(entry.key(), entry.value());

@@ -4,6 +4,7 @@ import io.ringkv.cli.ClientCommand;
 import io.ringkv.cli.Console;
 import io.ringkv.cli.data.ByteArguments;
 import io.ringkv.cli.data.PrefixOption;
+import io.ringkv.cli.hint.Wildcards;
 import io.ringkv.cli.output.ByteText;
 import io.ringkv.cli.output.OutputFormat;
 import io.ringkv.client.Bytes;
@@ -88,6 +89,7 @@ public final class WatchCommand extends ClientCommand {
             if (file != null) {
                 watch.initialCursor().ifPresent(file::save);
             }
+            Wildcards.hint(keys.key(), console);
             console.say("Watching.");
             follow(watch, file, console);
         }

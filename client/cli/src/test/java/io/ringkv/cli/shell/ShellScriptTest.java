@@ -244,6 +244,38 @@ final class ShellScriptTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "hello world --ttl 30s",
+                "a b --ttl=30s",
+                "a b --lease 7 -o json",
+                "a --tll 30s",
+                "a EX 30",
+                "a NX"
+            })
+    void warnsOfAnOptionThatBecamePartOfTheValue(String value) {
+        CommandRun run = shell("", "-q", "--exec", "put k " + value + "; put next a b");
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out()).isEqualTo("OK\nOK\n");
+        assertThat(run.err()).containsOnlyOnce("became part of the value");
+        assertThat(stored(FIRST)).containsEntry("k", value);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"-- k a b --ttl 30s", "k 'a b --ttl 30s'", "k 'a b' --timeout 1s", "k a -- b -5", "k my ex"})
+    void doesNotWarnOfAnUnambiguousValue(String arguments) {
+        assertThat(shell("put " + arguments).err()).isEmpty();
+    }
+
+    @Test
+    void helpFitsAScreen() {
+        assertThat(shell("help").out().lines()).hasSizeLessThan(23).allMatch(line -> line.length() < 80);
+        assertThat(shell("help all").out()).contains("Usage: ringkv", "handoff", "connect HOST PORT");
+    }
+
     @Test
     void helpCoversBothKindsOfCommands() {
         assertThat(shell("help").out()).contains("keyrange_read", "connect HOST PORT", "logLevel");

@@ -32,6 +32,7 @@ final class EndpointRotation {
     private static final long PAUSE_FIRST_MILLIS = 100;
     private static final long PAUSE_LONGEST_MILLIS = 2_000;
     private static final int PROBLEMS_MAX = 16;
+    private static final int DEFAULT_HTTP_PORT_OFFSET = 3;
 
     private final List<HostPort> endpoints;
     private final RandomGenerator random;
@@ -127,22 +128,40 @@ final class EndpointRotation {
         problems.forEach((endpoint, problem) -> reasons.append(reasons.isEmpty() ? "" : "; ")
                 .append(endpoint)
                 .append(": ")
-                .append(problem.details()
-                        .getOrDefault(FailureStatus.REASON, problem.code().name())));
+                .append(
+                        FailureStatus.isHttpPort(problem)
+                                ? "this looks like an HTTP port"
+                                : problem.details()
+                                        .getOrDefault(
+                                                FailureStatus.REASON,
+                                                problem.code().name())));
         if (problems.size() >= Math.min(endpoints.size(), PROBLEMS_MAX)
                 && problems.values().stream().allMatch(FailureStatus::isOtherProtocol)) {
-            return RingKvException.builder(ErrorCode.MALFORMED_FRAME)
+            return failure(ErrorCode.MALFORMED_FRAME)
                     .sentence("None of the addresses " + endpoints + " is the client port of a server or manager")
                     .reason(reasons.toString())
                     .build();
         }
         ErrorCode code = reachedWithoutMap ? ErrorCode.NOT_BOOTSTRAPPED : ErrorCode.NO_ENDPOINT_REACHABLE;
-        return RingKvException.builder(code)
+        return failure(code)
                 .sentence(
                         reachedWithoutMap
                                 ? "None of the addresses " + endpoints + " has a shard map yet"
                                 : "None of the addresses " + endpoints + " answers")
                 .reason(reasons.toString())
                 .build();
+    }
+
+    /** Starts an exception that suggests the client port if an address is an HTTP port. */
+    private RingKvException.Builder failure(ErrorCode code) {
+        RingKvException.Builder failure = RingKvException.builder(code);
+        problems.forEach((endpoint, problem) -> {
+            int clientPort = endpoint.port() - DEFAULT_HTTP_PORT_OFFSET;
+            if (FailureStatus.isHttpPort(problem) && clientPort > 0) {
+                failure.advice("Use the client port, which by default is the HTTP port minus "
+                        + DEFAULT_HTTP_PORT_OFFSET + ": " + new HostPort(endpoint.host(), clientPort));
+            }
+        });
+        return failure;
     }
 }

@@ -171,6 +171,12 @@ public final class FailureStatus {
                 || failure.details().getOrDefault(REASON, "").contains("First received frame was not SETTINGS");
     }
 
+    /** Whether a port answered with "HTTP/", which Netty reports in hexadecimal, or offered TLS without HTTP/2. */
+    public static boolean isHttpPort(RingKvException failure) {
+        String reason = failure.details().getOrDefault(REASON, "");
+        return reason.contains("485454502f") || reason.contains("Failed ALPN negotiation");
+    }
+
     /** Returns the root cause, such as a refused connection, which says more than the exceptions that wrap it. */
     private static @Nullable Throwable rootOf(Status status) {
         Throwable root = status.getCause();

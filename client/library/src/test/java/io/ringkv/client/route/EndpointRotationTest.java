@@ -24,6 +24,16 @@ final class EndpointRotationTest {
     private final EndpointRotation rotation = new EndpointRotation(List.of(A, B), new Random(1));
 
     @Test
+    void suggestsTheClientPortForAnHttpPort() {
+        Status http = Status.INTERNAL.withDescription(
+                "First received frame was not SETTINGS. Hex dump for first 5 bytes: 485454502f");
+        rotation.failed(new HostPort("a", 7403), FailureStatus.fromStatus(http, null));
+        rotation.failed(B, refused());
+
+        assertThat(rotation.explain()).hasMessageContainingAll("NO_ENDPOINT_REACHABLE", "an HTTP port", "a:7400");
+    }
+
+    @Test
     void saysSoIfNoAddressIsAClientPort() {
         rotation.failed(A, FailureStatus.fromStatus(Status.UNIMPLEMENTED, null));
         rotation.failed(B, refused());

@@ -58,7 +58,8 @@ final class BenchCommandIT {
                 .anySatisfy(count -> assertThat(count).isPositive());
         assertThat(numbers("failures", document)).containsExactly(0L, 0L, 0L);
         assertThat(document).contains("\"throughputShareDuring\":", "\"p99FactorDuring\":");
-        assertThat(err.toString(StandardCharsets.UTF_8)).contains("Server s2 is being drained.");
+        assertThat(err.toString(StandardCharsets.UTF_8))
+                .contains("Server s2 is being drained.", "ringkv del --prefix bench/");
     }
 
     @Test
