@@ -894,6 +894,53 @@
         <test.excludedTags />
       </properties>
     </profile>
+    <!-- mvn install -Pclient -pl client/shaded -am: the client's jars with sources and Javadoc, without running tests. -->
+    <profile>
+      <id>client</id>
+      <properties>
+        <skipITs>true</skipITs>
+        <skipTests>true</skipTests>
+        <createSourcesJar>true</createSourcesJar>
+        <shadeSourcesContent>true</shadeSourcesContent>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.4.0</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.12.0</version>
+            <configuration>
+              <sourcepath>${project.basedir}/../library/src/main/java</sourcepath>
+              <subpackages>io.ringkv.client:io.ringkv.common</subpackages>
+              <doclint>none</doclint>
+              <quiet>true</quiet>
+              <detectJavaApiLink>false</detectJavaApiLink>
+              <detectOfflineLinks>false</detectOfflineLinks>
+              <legacyMode>true</legacyMode>
+            </configuration>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- mvn verify -Dcoverage: a report in target/site/jacoco of each module. Not always, as counting slows all tests. -->
     <profile>
       <id>coverage</id>

@@ -14,6 +14,7 @@
     <module>mixed</module>
     <module>shaded</module>
     <module>test-kit</module>
+    <module>openapi</module>
   </modules>
 
   <properties>

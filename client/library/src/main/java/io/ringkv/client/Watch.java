@@ -18,6 +18,7 @@ import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +39,7 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     private final AtomicLong bufferedBytes = new AtomicLong();
     private final long startDeadlineNanos;
     private volatile boolean closed;
+    private volatile LongPredicate memory = bytes -> true;
     private volatile Optional<WatchCursor> initialCursor = Optional.empty();
 
     // Only on the event loop.
@@ -106,6 +108,18 @@ public final class Watch implements Iterable<WatchEvent>, AutoCloseable {
     /** About how much memory the changes take that have arrived and are not yet part of a batch. */
     public long bufferedBytes() {
         return bufferedBytes.get();
+    }
+
+    /**
+     * Bounds the memory of many watches together. The client's event loop asks the predicate before it keeps a page of this
+     * many bytes. A refused page is fetched again while the consumer waits, so no change is lost.
+     */
+    public void limitMemory(LongPredicate admitsBytes) {
+        memory = admitsBytes;
+    }
+
+    boolean admits(long bytes) {
+        return bytes == 0 || memory.test(bytes);
     }
 
     void charge(long bytes) {

@@ -275,9 +275,13 @@ final class WatchedRange {
         long bytes = bytesOf(fresh);
         excessBytes = watch.bufferedBytes() + bytes > READ_AHEAD_BYTES ? bytes : 0;
         if (excessBytes == 0 || wasDemanded || watch.awaitsChanges()) {
-            changes.addAll(fresh);
-            charge(bytes);
-            moveTo(reached);
+            if (watch.admits(bytes)) {
+                changes.addAll(fresh);
+                charge(bytes);
+                moveTo(reached);
+            } else {
+                excessBytes = READ_AHEAD_BYTES + bytes;
+            }
         }
         watch.advance();
     }
@@ -365,6 +369,9 @@ final class WatchedRange {
             return;
         }
         Replies.succeed(reply);
+        if (!watch.admits(reply.getBody().size())) {
+            return;
+        }
         ScanResult page = ScanResult.parseFrom(reply.getBody());
         page.getEntriesList().stream()
                 .filter(this::owns)

@@ -102,7 +102,7 @@ public final class Gateway implements AutoCloseable {
         // The gateway's memory limit bounds the requests, and waits where the client's limits would fail.
         this.client = new MemberClient("gateway", owner.address, loop, owner.heapBytes, signIn);
         this.scripts = new ScriptSandbox(owner.heapBytes / HEAP_SHARE, NanoClock.system());
-        HttpApi.addTo(routes);
+        HttpApi.addTo(routes, owner.heapBytes);
         owner.health.addTo(routes);
     }
 
@@ -139,7 +139,7 @@ public final class Gateway implements AutoCloseable {
         List<String> hosts = new ArrayList<>(config.allowedHosts());
         hosts.addAll(List.of(owner.listenHost, owner.address.host()));
         OriginCheck origins = new OriginCheck(hosts);
-        Supplier<Protocol> http = () -> new HttpProtocol(routes, origins, newLogin());
+        Supplier<Protocol> http = () -> new HttpProtocol(routes, origins, newLogin(), InstantSource.system());
         IntSupplier level =
                 () -> owner.maps.current().map(ShardMap::activeLevel).orElse(FeatureLevel.HIGHEST);
         open(

@@ -12,8 +12,9 @@ import org.slf4j.LoggerFactory;
  * @param perPort the limit of each client port and each peer port
  * @param allPorts the limit of all these ports together, of which a process with several servers has many
  * @param perRaftPort the limit of each Raft port
+ * @param httpPort the limit of the HTTP port, where each watch needs a connection
  */
-public record ConnectionBudget(int perPort, int allPorts, int perRaftPort) {
+public record ConnectionBudget(int perPort, int allPorts, int perRaftPort, int httpPort) {
     private static final Logger LOG = LoggerFactory.getLogger(ConnectionBudget.class);
 
     private static final int PER_PORT_MAX = 4_096;
@@ -30,6 +31,13 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort) {
     /** An allowance for each connection, which only lowers the limits of a small heap. */
     private static final long HEAP_BYTES_PER_CONNECTION = 48 * 1024;
 
+    private static final int HTTP_PORT_MAX = 16_384;
+
+    /** The HTTP port gets a larger share only of the descriptors beyond these, which the other ports and the replicas need. */
+    private static final int FILES_BEFORE_HTTP = 14_000;
+
+    private static final long HEAP_BYTES_PER_HTTP_CONNECTION = 64 * 1024;
+
     /** The budget of this process. */
     public static final ConnectionBudget OF_PROCESS = ofProcess();
 
@@ -37,10 +45,12 @@ public record ConnectionBudget(int perPort, int allPorts, int perRaftPort) {
     static ConnectionBudget of(long openFilesMax, long heapBytes) {
         long free = openFilesMax - FIXED_FILES;
         long all = Math.min(free / 2, heapBytes / HEAP_BYTES_PER_CONNECTION * 2);
+        long http = Math.min(Math.min(free / 4, free - FILES_BEFORE_HTTP), heapBytes / HEAP_BYTES_PER_HTTP_CONNECTION);
         return new ConnectionBudget(
                 bounded(all / 2, PER_PORT_MIN, PER_PORT_MAX),
                 bounded(all, 2 * PER_PORT_MIN, Integer.MAX_VALUE),
-                bounded(all / 4, PER_PORT_MIN, PER_RAFT_PORT_MAX));
+                bounded(all / 4, PER_PORT_MIN, PER_RAFT_PORT_MAX),
+                bounded(Math.max(all / 8, http), PER_PORT_MIN, HTTP_PORT_MAX));
     }
 
     private static int bounded(long value, int least, int most) {

@@ -33,7 +33,7 @@ public final class HttpApi {
     private HttpApi() {}
 
     /** Adds the routes. */
-    public static void addTo(Routes routes) {
+    public static void addTo(Routes routes, long heapBytes) {
         routes.add("GET", "/v1/kv/{key}", HttpApi::get);
         routes.add("PUT", "/v1/kv/{key}", HttpApi::put);
         // The method of curl -d.
@@ -44,7 +44,7 @@ public final class HttpApi {
         routes.add("POST", "/v1/txn", HttpApi::transaction);
         routes.add("DELETE", "/v1/prefix/{prefix}", withPath("prefix", JsonApi::deletePrefix));
         routes.add("GET", "/v1/history/{key}", withPath("key", JsonHistory::history));
-        routes.add("GET", "/v1/watch/{key}", new WatchRoute());
+        routes.add("GET", "/v1/watch/{key}", new WatchRoute(heapBytes));
         routes.add("GET", "/v1/ttl/{key}", withPath("key", JsonLeases::ttl));
         routes.add("POST", "/v1/leases", HttpApi::grant);
         routes.add("GET", "/v1/leases", request -> run(request, Fields.ofQuery(request), JsonLeases::list));

@@ -4,34 +4,47 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.WatchRequest;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
+import io.ringkv.file.ConnectionBudget;
 import io.ringkv.gateway.http.Handler;
 import io.ringkv.gateway.http.Request;
 import io.ringkv.gateway.http.Response;
+import io.ringkv.gateway.kv.Login;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
 /** Starts watches, up to a limit. */
 final class WatchRoute implements Handler {
-    private static final int STREAMS_MAX = 256;
+    private static final int STREAMS_MIN = 256;
+    private static final long HEAP_BYTES_PER_STREAM = 80 << 10;
 
     /** The second header keeps nginx from collecting events. */
     private static final Map<String, String> HEADERS =
             Map.of("Content-Type", "text/event-stream", "X-Accel-Buffering", "no");
 
+    private final long streamsMax;
     private int streams;
+
+    /** Leaves a quarter of the port's connections to other requests. */
+    WatchRoute(long heapBytes) {
+        streamsMax = Math.max(
+                STREAMS_MIN,
+                Math.min(ConnectionBudget.OF_PROCESS.httpPort() * 3L / 4, heapBytes / HEAP_BYTES_PER_STREAM));
+    }
 
     @Override
     public CompletableFuture<Response> handle(Request request) {
         StreamPosition position = new StreamPosition();
         WatchRequest wanted = watchOf(request, position);
-        if (streams == STREAMS_MAX) {
+        if (streams == streamsMax) {
             throw RingKvException.builder(ErrorCode.TOO_MANY_WATCHES)
-                    .sentence("This process has reached its limit of " + STREAMS_MAX + " event streams")
-                    .advice("Use another process, or watch a prefix instead of many keys")
+                    .sentence("This process has reached its limit of " + streamsMax + " event streams")
+                    .advice(
+                            "Use another process, watch a prefix instead of many keys, or raise the heap and the open-file limit")
                     .build();
         }
-        Runnable signedIn = () -> request.login().require("HTTP event stream");
+        Login login = request.login();
+        Runnable signedIn = () -> login.require("HTTP event stream");
         streams++;
         return CompletableFuture.completedFuture(wanted)
                 .thenCompose(request.store()::watch)

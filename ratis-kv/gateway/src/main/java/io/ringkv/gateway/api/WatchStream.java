@@ -26,7 +26,7 @@ final class WatchStream implements BodyStream {
     /** A piece ends with the event that reaches this size. */
     private static final int PIECE_BYTES = 64 << 10;
 
-    /** Just above what a connection may always hold, so that no batch is fetched while the gateway's memory is full. */
+    /** Just above what a connection may always hold, so that a refused page is not fetched again while the memory is full. */
     private static final int FETCH_BYTES = 17 << 10;
 
     /** Charged for the objects of an event. */
@@ -50,6 +50,8 @@ final class WatchStream implements BodyStream {
     private boolean endsListing;
 
     private boolean ended;
+    private boolean wasRefused;
+    private @Nullable Reservation reservation;
     private int idleBatches;
     private long heldBytes;
 
@@ -65,10 +67,19 @@ final class WatchStream implements BodyStream {
         this.closed = closed;
         this.owesSynced = request.cursor().isEmpty();
         this.owesListing = lists && owesSynced;
+        watch.limitMemory(this::admits);
+    }
+
+    /** An idle stream reserves nothing, so each page is charged when it arrives. */
+    private boolean admits(long pageBytes) {
+        boolean fits = reservation != null && reservation.tryAdd(pageBytes);
+        wasRefused |= !fits;
+        return fits;
     }
 
     @Override
     public CompletableFuture<byte[]> next(Reservation memory) {
+        reservation = memory;
         try {
             signedIn.run();
         } catch (RingKvException e) {
@@ -78,8 +89,9 @@ final class WatchStream implements BodyStream {
             return CompletableFuture.completedFuture(encode(new ByteArrayOutputStream()));
         }
         // Sending buffered changes frees memory, so it must not wait for memory.
-        if (watch.bufferedBytes() == 0 || (lists && owesSynced)) {
+        if (wasRefused && (watch.bufferedBytes() == 0 || (lists && owesSynced))) {
             memory.need(FETCH_BYTES);
+            wasRefused = false;
         }
         return watch.next().handle((batch, failure) -> {
             if (failure != null) {

@@ -11,6 +11,7 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.handler.codec.http.TooLongHttpHeaderException;
 import io.netty.handler.codec.http.TooLongHttpLineException;
+import io.netty.util.AsciiString;
 import io.netty.util.ReferenceCountUtil;
 import io.ringkv.client.Bytes;
 import io.ringkv.common.error.ErrorCode;
@@ -25,6 +26,7 @@ import io.ringkv.gateway.net.Reservation;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -37,7 +39,10 @@ public final class HttpProtocol implements Protocol {
     /** Room for several keys of the largest size, percent-encoded. */
     private static final int LINE_BYTES_MAX = 32 << 10;
 
-    private static final int HEADER_BYTES_MAX = 16 << 10;
+    /** Room for the event id of a watch of the most shards that a cluster may have. */
+    private static final int HEADER_BYTES_MAX = 1 << 20;
+
+    private static final int HEADER_FIELDS_MAX = 1_024;
     private static final int IDLE_SECONDS = 60;
     private static final Pattern PROBE = Pattern.compile("/(livez|readyz)(\\?.*)?");
     private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -46,7 +51,8 @@ public final class HttpProtocol implements Protocol {
     private final Routes routes;
     private final OriginCheck origins;
     private final Login login;
-    private final Decoder decoder = new Decoder();
+    private final InstantSource clock;
+    private Decoder decoder = new Decoder();
     private @Nullable HttpRequest head;
     private ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
@@ -63,7 +69,8 @@ public final class HttpProtocol implements Protocol {
     private @Nullable RingKvException portFull;
 
     /** Starts a connection. */
-    public HttpProtocol(Routes routes, OriginCheck origins, Login login) {
+    public HttpProtocol(Routes routes, OriginCheck origins, Login login, InstantSource clock) {
+        this.clock = clock;
         this.login = login;
         this.routes = routes;
         this.origins = origins;
@@ -147,6 +154,8 @@ public final class HttpProtocol implements Protocol {
         }
         GatewayCall call = new Exchange(Objects.requireNonNull(head), Bytes.wrap(body.toByteArray()));
         head = null;
+        // A decoder keeps a buffer as large as its longest line.
+        decoder = new Decoder();
         body = new ByteArrayOutputStream(0);
         return call;
     }
@@ -169,7 +178,8 @@ public final class HttpProtocol implements Protocol {
         if (cause instanceof TooLongHttpHeaderException) {
             refusalStatus = 431;
             return new RingKvException(
-                    ErrorCode.FRAME_TOO_LARGE, "The headers are longer than " + HEADER_BYTES_MAX + " bytes");
+                    ErrorCode.FRAME_TOO_LARGE,
+                    "The headers are longer than " + HEADER_BYTES_MAX + " bytes or " + HEADER_FIELDS_MAX + " fields");
         }
         return RingKvException.builder(ErrorCode.MALFORMED_FRAME)
                 .sentence("The request is not valid HTTP/1.1: " + Failures.quoted(String.valueOf(cause.getMessage())))
@@ -184,7 +194,8 @@ public final class HttpProtocol implements Protocol {
             return new byte[0];
         }
         int status = reason.code() == ErrorCode.DEADLINE_EXCEEDED_NOT_APPLIED ? 408 : refusalStatus;
-        return (status == 0 ? Response.error(reason) : Response.error(status, reason)).encode(true, "close");
+        return (status == 0 ? Response.error(reason) : Response.error(status, reason))
+                .encode(true, "close", clock.instant());
     }
 
     @Override
@@ -246,7 +257,7 @@ public final class HttpProtocol implements Protocol {
                     .thenApply(response ->
                             response.status() == 401 ? response.with("WWW-Authenticate", challenge(parsed)) : response)
                     .thenApply(response -> response.stream() == null
-                            ? response.encode(!isHead, connection)
+                            ? response.encode(!isHead, connection, clock.instant())
                             : beginStream(response, isHead));
         }
 
@@ -265,7 +276,8 @@ public final class HttpProtocol implements Protocol {
             if (closed || isHead) {
                 close();
             }
-            return (isChunked ? response.with("Transfer-Encoding", "chunked") : response).encode(false, "close");
+            return (isChunked ? response.with("Transfer-Encoding", "chunked") : response)
+                    .encode(false, "close", clock.instant());
         }
 
         @Override
@@ -276,8 +288,18 @@ public final class HttpProtocol implements Protocol {
 
     /** Netty's decoder, called step by step instead of from a channel, so that it parses no further than is needed. */
     private static final class Decoder extends HttpRequestDecoder {
+        private int fields;
+
         Decoder() {
             super(LINE_BYTES_MAX, HEADER_BYTES_MAX, DEFAULT_MAX_CHUNK_SIZE);
+        }
+
+        @Override
+        protected AsciiString splitHeaderName(byte[] line, int start, int length) {
+            if (++fields > HEADER_FIELDS_MAX) {
+                throw new TooLongHttpHeaderException();
+            }
+            return super.splitHeaderName(line, start, length);
         }
 
         @SuppressWarnings("NullAway") // Decoding does not use the context.

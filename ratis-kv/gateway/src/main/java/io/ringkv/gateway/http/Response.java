@@ -1,13 +1,16 @@
 package io.ringkv.gateway.http;
 
+import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.gateway.json.Json;
 import io.ringkv.gateway.net.Failures;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.Date;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -100,12 +103,13 @@ public record Response(
     }
 
     /** @param connection the value of the header Connection; empty for none */
-    byte[] encode(boolean withBody, String connection) {
+    byte[] encode(boolean withBody, String connection, Instant now) {
         Map<String, String> all = new LinkedHashMap<>(headers);
         if (status != 304 && stream == null) {
             all.put("Content-Length", Integer.toString(body.length));
         }
         DEFAULT_HEADERS.forEach(all::putIfAbsent);
+        all.put("Date", DateFormatter.format(Date.from(now)));
         if (!connection.isEmpty()) {
             all.put("Connection", connection);
         }

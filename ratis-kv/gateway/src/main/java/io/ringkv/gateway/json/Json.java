@@ -31,8 +31,8 @@ public final class Json {
 
     private static final int DEPTH_MAX = 8;
 
-    /** Enough for the largest batch. It keeps the tree about as small as the text. */
-    private static final int VALUES_MAX = 4_096;
+    /** Enough for the largest transaction with five fields in each operation. It bounds the memory of the tree. */
+    private static final int VALUES_MAX = 125_000;
 
     private static final long LARGEST_EXACT = 1L << 53;
 

@@ -34,7 +34,8 @@ public final class Acceptor implements AutoCloseable {
     private static final Semaphore PERMITS = new Semaphore(PROCESS_CONNECTIONS);
 
     /** The other protocols must not use up the connections of the port that answers health probes. */
-    private static final Semaphore HTTP_PERMITS = new Semaphore(PROCESS_CONNECTIONS);
+    private static final Semaphore HTTP_PERMITS =
+            new Semaphore(ConnectionBudget.OF_PROCESS.httpPort() + PROCESS_CONNECTIONS / 2);
 
     private static final int PORT_CONNECTIONS = Math.min(4_096, PROCESS_CONNECTIONS / 2);
 
@@ -74,11 +75,13 @@ public final class Acceptor implements AutoCloseable {
      * @throws RingKvException PORT_IN_USE
      */
     public Channel listen(String name, InetSocketAddress address, Supplier<Protocol> protocols) {
-        PortConnections open = new PortConnections(PORT_CONNECTIONS, EXCESS_CONNECTIONS);
+        boolean isHttp = name.equals("http");
+        int limit = isHttp ? ConnectionBudget.OF_PROCESS.httpPort() : PORT_CONNECTIONS;
+        PortConnections open = new PortConnections(limit, EXCESS_CONNECTIONS);
         ChannelFuture bound = new ServerBootstrap()
                 .group(listening.group(), serving.group())
-                .channelFactory(() -> new LimitedServerChannel(
-                        PORT_CONNECTIONS + 2 * EXCESS_CONNECTIONS, name.equals("http") ? HTTP_PERMITS : PERMITS))
+                .channelFactory(
+                        () -> new LimitedServerChannel(limit + 2 * EXCESS_CONNECTIONS, isHttp ? HTTP_PERMITS : PERMITS))
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)

@@ -154,6 +154,18 @@ final class Pipeline {
             }
         }
 
+        @Override
+        public boolean tryAdd(long moreBytes) {
+            if (closed || !account.allows(moreBytes)) {
+                return false;
+            }
+            if (running) {
+                hold(bytes + moreBytes);
+            }
+            // Between the calls of a stream, the connection charges the bytes a little later.
+            return running || moreBytes <= MemoryLimit.ALLOWANCE_BYTES;
+        }
+
         private boolean reserve(long neededBytes) {
             long more = requestBytes + neededBytes - bytes;
             if (more <= 0 || neededBytes <= CALL_BYTES) {

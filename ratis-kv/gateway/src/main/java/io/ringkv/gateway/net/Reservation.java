@@ -12,4 +12,9 @@ public interface Reservation {
      * @throws RingKvException OVERLOADED if it may not; its reply is then dropped, and it is run again later
      */
     void need(long bytes);
+
+    /** Lets the call hold more bytes if they are available. Unlike with {@link #need}, a refusal does not affect the call. */
+    default boolean tryAdd(long bytes) {
+        return true;
+    }
 }

@@ -42,7 +42,7 @@ class JsonLinesProtocolTest {
 
     @Test
     void boundsLinesAndValues() {
-        assertThat(connection.send("{\"a\":[" + "0,".repeat(5_000) + "0]}\n")).contains("more than 4096 values");
+        assertThat(connection.send("{\"a\":[" + "0,".repeat(125_000) + "0]}\n")).contains("more than 125000 values");
         assertThat(connection.send("x".repeat(Json.REQUEST_BYTES_MAX + 1))).contains("longer than 4194304 bytes");
         assertThat(connection.isOpen()).isFalse();
     }

@@ -11,6 +11,7 @@ import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -24,7 +25,7 @@ class HttpProtocolTest {
     private final TestConnection connection = new TestConnection(protocol());
 
     HttpProtocolTest() {
-        HttpApi.addTo(routes);
+        HttpApi.addTo(routes, 0);
         routes.getPublic("/", request -> Response.text(200, "page"));
         routes.add(
                 "PUT",
@@ -39,7 +40,8 @@ class HttpProtocolTest {
         return new HttpProtocol(
                 routes,
                 new OriginCheck(List.of("kv.example.com", "*.svc.local")),
-                TestLogins.failing("The request is valid"));
+                TestLogins.failing("The request is valid"),
+                InstantSource.system());
     }
 
     @ParameterizedTest
@@ -97,8 +99,10 @@ class HttpProtocolTest {
         Map<String, String> refusals = Map.of(
                 "GET /" + "a".repeat(40_000),
                 "(?s)HTTP/1.1 414.*32768 bytes.*",
-                "GET / HTTP/1.1\r\nA: " + "a".repeat(20_000),
-                "(?s)HTTP/1.1 431.*16384 bytes.*",
+                "GET / HTTP/1.1\r\nA: " + "a".repeat(1 << 20),
+                "(?s)HTTP/1.1 431.*1048576 bytes.*",
+                "GET / HTTP/1.1\r\n" + "A: a\r\n".repeat(2_000),
+                "(?s)HTTP/1.1 431.*1024 fields.*",
                 "PUT /echo/a HTTP/1.1\r\nContent-Length: 99999999999\r\n\r\n",
                 "(?s)HTTP/1.1 413.*4194304 bytes.*",
                 "PUT /echo/a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n500000\r\n" + "a".repeat(5 << 20),

@@ -6,6 +6,7 @@ import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Reservation;
 import io.ringkv.gateway.net.TestConnection;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,8 +14,11 @@ import org.junit.jupiter.api.Test;
 
 class StreamedResponseTest {
     private final Routes routes = new Routes();
-    private final TestConnection connection = new TestConnection(
-            new HttpProtocol(routes, new OriginCheck(List.of()), TestLogins.failing("No operation is expected")));
+    private final TestConnection connection = new TestConnection(new HttpProtocol(
+            routes,
+            new OriginCheck(List.of()),
+            TestLogins.failing("No operation is expected"),
+            InstantSource.system()));
     private final Body body = new Body();
     private final Response response = new Response(200, Map.of(), new byte[0], body);
 

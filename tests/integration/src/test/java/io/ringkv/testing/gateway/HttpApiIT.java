@@ -51,7 +51,7 @@ final class HttpApiIT {
     @Test
     void theOpenApiDocumentListsTheRoutesOfTheApi() {
         Routes api = new Routes();
-        HttpApi.addTo(api);
+        HttpApi.addTo(api, 0);
 
         assertThat(s1.operations())
                 .containsAll(api.list())

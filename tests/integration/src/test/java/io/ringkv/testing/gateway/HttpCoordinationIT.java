@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.gson.JsonObject;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.WatchCursor;
+import io.ringkv.common.ring.Token;
+import io.ringkv.common.ring.TokenRange;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.gateway.DocumentedHttp.Answer;
 import io.ringkv.testing.gateway.EventStream.Event;
@@ -13,7 +15,9 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -22,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Transactions, expiry, history and watches over HTTP. */
 @Tag("system")
-@RingKvTest(servers = 1, managers = 1, shards = 3)
+@RingKvTest(servers = 1, managers = 1, shards = 3, settings = "memory.budget=96MiB")
 final class HttpCoordinationIT {
     private final EmbeddedCluster cluster;
     private final DocumentedHttp s1;
@@ -170,8 +174,17 @@ final class HttpCoordinationIT {
         try {
             do {
                 streams.add(new EventStream(s1, "/v1/watch/limit", ""));
-            } while (streams.get(streams.size() - 1).status() == 200 && streams.size() <= 256);
+            } while (streams.get(streams.size() - 1).status() == 200 && streams.size() <= 2_000);
             assertThat(streams.get(streams.size() - 1).status()).isEqualTo(429);
+            // All copies together exceed the gateway's memory limit.
+            String value = "v".repeat(32 << 10);
+            s1.send("PUT", "/v1/kv/limit", value);
+            assertThat(streams.subList(0, streams.size() - 1))
+                    .hasSizeGreaterThan(1_000)
+                    .allSatisfy(stream -> {
+                        assertThat(stream.next().type()).isEqualTo("synced");
+                        assertThat(stream.next().field("value")).isEqualTo(value);
+                    });
         } finally {
             for (EventStream stream : streams) {
                 stream.close();
@@ -179,6 +192,40 @@ final class HttpCoordinationIT {
         }
         // The other tests need several.
         EmbeddedCluster.await(Duration.ofMinutes(1), () -> admits(32), () -> "free streams");
+    }
+
+    @Test
+    void aWatchResumesAtTheIdOfManyShards() throws IOException {
+        putAll(List.of("many/before"));
+        Map<TokenRange, Long> parts = new HashMap<>();
+        WatchCursor cursor;
+        try (EventStream stream = new EventStream(s1, "/v1/watch/many/?prefix", "")) {
+            cursor = WatchCursor.parse(Objects.requireNonNull(stream.next().id()));
+        }
+        cursor.revisions().forEach((range, revision) -> {
+            Token start = range.startExclusive();
+            for (int i = 0; i < 1_000; i++) {
+                Token end = new Token(start.bits() + 1);
+                parts.put(new TokenRange(start, end), revision);
+                start = end;
+            }
+            parts.put(new TokenRange(start, range.endInclusive()), revision);
+        });
+        putAll(List.of("many/after"));
+
+        try (EventStream stream =
+                new EventStream(s1, "/v1/watch/many/?prefix", new WatchCursor(cursor.cluster(), parts).toString())) {
+            assertThat(stream.next().field("key")).isEqualTo("many/after");
+        }
+    }
+
+    @Test
+    void aTransactionTakesTenThousandWritesAndResponsesAreDated() {
+        putAll(keys("large/", 10_000));
+
+        Answer last = s1.get("/v1/kv/large/9999");
+        assertThat(last.text()).isEqualTo("v");
+        assertThat(last.header("Date")).matches("\\w{3}, \\d\\d \\w{3} \\d{4} [\\d:]{8} GMT");
     }
 
     private boolean admits(int streams) {

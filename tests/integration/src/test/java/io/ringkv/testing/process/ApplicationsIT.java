@@ -3,6 +3,7 @@ package io.ringkv.testing.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ringkv.common.BuildVersion;
+import io.ringkv.common.Prerequisites;
 import io.ringkv.common.SourceTree;
 import io.ringkv.testing.cluster.EmbeddedCluster;
 import io.ringkv.testing.junit.RingKvTest;
@@ -10,8 +11,10 @@ import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -62,6 +65,9 @@ final class ApplicationsIT {
                 "--file=" + projects,
                 "-Dmaven.repo.local=" + repositoryWithThisBuild(),
                 "-Dringkv.version=" + VERSION,
+                "-Dringkv.openapi="
+                        + SourceTree.path("ratis-kv/gateway/src/main/resources/io/ringkv/gateway/api/openapi.json"),
+                "generate-sources",
                 "compiler:compile",
                 "dependency:build-classpath");
         String options = System.getenv().getOrDefault("MAVEN_OPTS", "") + " -XX:TieredStopAtLevel=1";
@@ -123,7 +129,35 @@ final class ApplicationsIT {
         }
     }
 
+    @Test
+    void aGeneratedClientSendsATtlAndReadsLargeNumbers(EmbeddedCluster cluster) throws IOException {
+        String http = Objects.requireNonNull(
+                cluster.server("s1").gateway().addresses().get("http"));
+        try (CommandRun run = start(classPath("openapi"), "WithOpenApi", http)) {
+            assertThat(run.exitCode()).as(run.said()).isZero();
+            assertThat(run.out().lines()).containsExactly("expires true", "counted 3000000001");
+        }
+    }
+
+    @Test
+    void theSystemsProtocCompilesTheProtocol() throws IOException {
+        Path root = SourceTree.path("client/library/src/main/proto");
+        List<String> command = new ArrayList<>(
+                List.of(Prerequisites.program("protoc").toString(), "-I" + root, "--python_out=" + directory));
+        try (Stream<Path> files = Files.walk(root)) {
+            files.filter(Files::isRegularFile).map(Path::toString).forEach(command::add);
+        }
+        try (CommandRun run = CommandRun.start(directory, Map.of(), command)) {
+            assertThat(run.exitCode()).as(run.said()).isZero();
+            assertThat(directory.resolve("ringkv/v1/kv_pb2.py")).isNotEmptyFile();
+        }
+    }
+
     private static CommandRun start(String classPath, @Nullable String program, EmbeddedCluster cluster) {
+        return start(classPath, program, cluster.endpoints());
+    }
+
+    private static CommandRun start(String classPath, @Nullable String program, String address) {
         return CommandRun.start(
                 directory,
                 Map.of(),
@@ -137,7 +171,7 @@ final class ApplicationsIT {
                                 ? "Application"
                                 : PROJECTS.resolve("programs/" + program + ".java")
                                         .toString(),
-                        cluster.endpoints(),
+                        address,
                         "{" + UUID.randomUUID() + "}"));
     }
 
