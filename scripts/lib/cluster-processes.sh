@@ -243,7 +243,7 @@ unless_dead() { # processes, --, program, arguments
   local id waiting watched=()
   while [ "$1" != -- ]; do watched+=("$1"); shift; done
   shift
-  "$@" &
+  "$@" <&0 &
   waiting=$!
   # A background process does not receive Ctrl-C.
   trap 'kill "$waiting" 2>/dev/null; exit 130' INT TERM

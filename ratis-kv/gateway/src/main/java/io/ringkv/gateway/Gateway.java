@@ -71,7 +71,7 @@ public final class Gateway implements AutoCloseable {
      * The process that a gateway belongs to.
      *
      * @param listenHost the address to listen on
-     * @param address its advertised client address, whose port is the base port
+     * @param address its advertised host, with the base port on which it listens
      * @param anyPorts whether the base port was configured as 0
      * @param heapBytes its memory budget
      * @param loops its event loops

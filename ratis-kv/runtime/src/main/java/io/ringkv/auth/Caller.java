@@ -137,6 +137,14 @@ public final class Caller {
         return access.policy().rules().getEnabled() && userExists() && isAccepted();
     }
 
+    /** Whose share of a table this caller uses. All who have not signed in have one together; members need none. */
+    public @Nullable Integer shareTag() {
+        if (isSignedInUser()) {
+            return tag;
+        }
+        return access.policy().rules().getEnabled() && !isAccepted() ? Integer.valueOf(0) : null;
+    }
+
     /** Whether the rules have the user that the caller claims to be. */
     public boolean userExists() {
         return access.policy().rightsOf(claim.user()) != null;

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -64,6 +65,7 @@ public final class Bootstrap {
     private final CompletableFuture<Void> created;
     private final Supplier<ClusterId> clusters;
     private final Supplier<GroupId> groups;
+    private final Supplier<Optional<ClusterId>> nodesCluster;
     private final ManagerPeers peers;
     private final ExecutorService worker;
 
@@ -76,6 +78,7 @@ public final class Bootstrap {
      * @param created completes when the log holds a cluster
      * @param clusters generates a cluster id
      * @param groups generates a group id
+     * @param nodesCluster the cluster that this manager's node has found, if it runs in one
      * @param worker one thread with a bounded queue
      */
     public Bootstrap(
@@ -86,6 +89,7 @@ public final class Bootstrap {
             CompletableFuture<Void> created,
             Supplier<ClusterId> clusters,
             Supplier<GroupId> groups,
+            Supplier<Optional<ClusterId>> nodesCluster,
             ChannelCache channels,
             ExecutorService worker) {
         this.membership = membership;
@@ -95,6 +99,7 @@ public final class Bootstrap {
         this.created = created;
         this.clusters = clusters;
         this.groups = groups;
+        this.nodesCluster = nodesCluster;
         this.peers = new ManagerPeers(channels);
         this.worker = worker;
     }
@@ -108,6 +113,7 @@ public final class Bootstrap {
     public CompletionStage<ManagerJoinReply> join(ManagerJoinRequest request) {
         return onWorker(() -> {
             BootstrapRecord bootstrapRecord = bootstrapRecord(request);
+            refuseSecondCluster(bootstrapRecord);
             if (request.getComplete()) {
                 membership.complete(bootstrapRecord);
             } else {
@@ -194,7 +200,16 @@ public final class Bootstrap {
         if (!lowest.id().equals(self.get().id())) {
             return peers.bootstrap(HostPort.parse(lowest.clientAddress()), request);
         }
+        refuseSecondCluster(membership.bootstrapRecord());
         return CompletableFuture.completedFuture(coordinate(wanted, members));
+    }
+
+    /** An emptied node has no access rules until it has registered again, so anybody could otherwise claim it. */
+    private void refuseSecondCluster(@Nullable BootstrapRecord planned) {
+        ClusterId found = nodesCluster.get().orElse(null);
+        if (found != null && (planned == null || !planned.cluster().equals(found))) {
+            throw new RingKvException(ErrorCode.ALREADY_BOOTSTRAPPED, "This node belongs to cluster " + found);
+        }
     }
 
     private static List<HostPort> unknownAddresses(BootstrapSpec wanted, BootstrapRecord bootstrapRecord) {

@@ -14,7 +14,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 
 /**
  * Keeps calling the nodes whose settings let them form a cluster. One that has lost its data thereby learns of this cluster,
@@ -43,9 +42,9 @@ public final class ClusterBeacon {
             return;
         }
         Set<String> addresses = new HashSet<>(configured);
+        map.managers().forEach(manager -> addresses.add(manager.clientAddress()));
         if (state.exists()) {
-            Stream.concat(state.requireBootstrapRecord().managers().stream(), map.managers().stream())
-                    .forEach(manager -> addresses.add(manager.clientAddress()));
+            state.requireBootstrapRecord().managers().forEach(manager -> addresses.add(manager.clientAddress()));
         }
         addresses.retainAll(Gateway.clientAddresses(map));
         addresses.remove(host.clientAddress());

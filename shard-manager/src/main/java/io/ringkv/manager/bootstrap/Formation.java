@@ -95,7 +95,7 @@ public final class Formation implements AutoCloseable {
     /** Adds the state of the formation to this node's identity, unless it is over. */
     public ProcessIdentity addTo(ProcessIdentity identity) {
         boolean isUnclaimed = TimeUnit.NANOSECONDS.toMillis(clock.nanos() - calledNanos) >= settings.waitMillis();
-        return isOver()
+        return isOver() || membership.joinedLater()
                 ? identity
                 : identity.toBuilder()
                         .setFormation(FormationState.newBuilder()

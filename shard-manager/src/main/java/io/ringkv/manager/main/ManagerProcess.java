@@ -10,6 +10,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ManagerId;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.shardmap.ManagerRecord;
+import io.ringkv.common.shardmap.ShardMap;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.gateway.Gateway;
 import io.ringkv.gateway.process.HostedManager;
@@ -66,6 +67,7 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -296,16 +298,7 @@ public final class ManagerProcess implements AutoCloseable {
                 Threads.named("manager-bootstrap"));
         closing.add(() -> Threads.interrupt(worker));
         selfDescription.begin(controlThread, worker);
-        Bootstrap bootstrap = new Bootstrap(
-                membership,
-                this::self,
-                raft::state,
-                control::leader,
-                created,
-                () -> new ClusterId(UUID.randomUUID()),
-                () -> new GroupId(UUID.randomUUID()),
-                channels,
-                worker);
+        Bootstrap bootstrap = newBootstrap(membership, channels, worker);
         Listener peer = runtime.listenForPeers(ports.peer(), Limits.MAX_CLUSTER_MESSAGE_BYTES, loops);
         Listener client = node != null
                 ? node.host().clientPort()
@@ -561,5 +554,21 @@ public final class ManagerProcess implements AutoCloseable {
                 LOG.error("event=manager-failed reason=\"{}\"", reason.getMessage());
             }
         }
+    }
+
+    private Bootstrap newBootstrap(Membership membership, ChannelCache channels, ExecutorService worker) {
+        return new Bootstrap(
+                membership,
+                this::self,
+                raft::state,
+                control::leader,
+                created,
+                () -> new ClusterId(UUID.randomUUID()),
+                () -> new GroupId(UUID.randomUUID()),
+                () -> node == null
+                        ? Optional.empty()
+                        : node.host().runtime().maps().current().map(ShardMap::cluster),
+                channels,
+                worker);
     }
 }

@@ -113,7 +113,10 @@ public final class DoctorCommand extends ClientCommand {
             }
         }
         Map<String, ProcessIdentity> managers = new TreeMap<>();
-        try (ProcessProbe probe = new ProcessProbe(List.copyOf(labels.keySet()), startLoops("ringkv-probe"))) {
+        try (ProcessProbe probe = new ProcessProbe(
+                List.copyOf(labels.keySet()),
+                startLoops("ringkv-probe"),
+                clientOptions().build().endpoints())) {
             probe.identify(Math.min(MANAGER_TIMEOUT_MILLIS, timeout().toMillis()))
                     .forEach((address, identity) ->
                             identity.ifPresent(found -> managers.put(String.valueOf(labels.get(address)), found)));

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 
 /** Channels for commands that address single members, which may be reachable only through an endpoint. */
 public final class MemberChannels {
@@ -26,7 +27,9 @@ public final class MemberChannels {
         return new ChannelCache(
                 loops,
                 channelsMax,
-                member -> endpoints.contains(member) ? Optional.empty() : forwarder(member, endpoints, loops));
+                member -> endpoints.isEmpty() || endpoints.contains(member)
+                        ? Optional.empty()
+                        : forwarder(member, endpoints, loops));
     }
 
     private static Optional<HostPort> forwarder(HostPort member, List<HostPort> endpoints, EventLoops loops) {
@@ -37,14 +40,18 @@ public final class MemberChannels {
             List<CompletableFuture<Optional<ByteString>>> expected = endpoints.stream()
                     .map(endpoint -> clusterAt(forwarded.to(endpoint)))
                     .toList();
-            for (int i = 0; i < endpoints.size(); i++) {
-                Optional<ByteString> cluster = expected.get(i).join();
-                if (cluster.isPresent()) {
-                    // On this network, the address may belong to another cluster.
-                    return cluster.equals(found.join()) ? Optional.empty() : Optional.of(endpoints.get(i));
-                }
-            }
-            return Optional.empty();
+            // The first answer decides, so that a frozen endpoint delays nothing.
+            CompletableFuture<Integer> first = new CompletableFuture<>();
+            var unused = CompletableFuture.allOf(IntStream.range(0, endpoints.size())
+                            .mapToObj(i ->
+                                    expected.get(i).thenAccept(cluster -> cluster.ifPresent(id -> first.complete(i))))
+                            .toArray(CompletableFuture<?>[]::new))
+                    .thenRun(() -> first.complete(-1));
+            int via = first.join();
+            // On this network, the address may belong to another cluster.
+            return via < 0 || expected.get(via).join().equals(found.join())
+                    ? Optional.empty()
+                    : Optional.of(endpoints.get(via));
         }
     }
 

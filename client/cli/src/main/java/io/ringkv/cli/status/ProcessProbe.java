@@ -22,9 +22,14 @@ public final class ProcessProbe implements AutoCloseable {
 
     /** Takes over the loops, and closes them. */
     public ProcessProbe(List<HostPort> addresses, EventLoops loops) {
+        this(addresses, loops, List.of());
+    }
+
+    /** Reaches a process through one of the endpoints if its own address does not answer. */
+    public ProcessProbe(List<HostPort> addresses, EventLoops loops, List<HostPort> endpoints) {
         this.addresses = addresses;
         this.loops = loops;
-        this.channels = new ChannelCache(loops, Math.max(1, addresses.size()));
+        this.channels = MemberChannels.open(loops, Math.max(1, addresses.size()), endpoints);
     }
 
     /** Asks all processes concurrently and keeps their order. One that does not answer in time maps to empty. */

@@ -345,7 +345,11 @@ public final class ServerLinks implements Transport {
                     return;
                 }
             }
-            directFailure = null;
+            if (direct != null && isWelcomed) {
+                // The direct address is probed in the background, so calls need not wait for it to fail again.
+                forwarded = connector.openForwarded(HostPort.parse(address)).orElse(null);
+            }
+            directFailure = forwarded == null ? null : direct;
             // A member that cannot forward says nothing about this server, unless it refuses the credentials.
             if (reason.getCause() instanceof RingKvException refusal
                     && direct != null

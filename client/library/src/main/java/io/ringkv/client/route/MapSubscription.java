@@ -62,6 +62,7 @@ public final class MapSubscription implements MapRefresher {
     private final Function<ServerId, Optional<ManagedChannel>> channels;
     private final Runnable onLearned;
     private final EndpointRotation rotation;
+    private @Nullable HostPort lastAnswered;
     private @Nullable Watch watch;
     private long refreshedAtNanos;
     private boolean refreshing;
@@ -103,9 +104,9 @@ public final class MapSubscription implements MapRefresher {
         return Optional.ofNullable(watch).map(present -> present.channel);
     }
 
-    /** The address of the process subscribed to, once it has answered. */
+    /** The address that last sent a map. Behind a load balancer, it outlasts a lost subscription. */
     public Optional<HostPort> reachable() {
-        return Optional.ofNullable(watch).filter(present -> present.mapKnown).map(present -> present.endpoint);
+        return Optional.ofNullable(lastAnswered);
     }
 
     /** Drops the current process and subscribes to the next one. */
@@ -306,6 +307,7 @@ public final class MapSubscription implements MapRefresher {
             mapKnown = true;
             idle.reset();
             rotation.succeeded();
+            lastAnswered = endpoint;
         }
 
         private void apply(ShardMapUpdate update) {

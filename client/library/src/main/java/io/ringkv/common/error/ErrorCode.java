@@ -195,7 +195,7 @@ public enum ErrorCode {
             "Wait for some requests to complete before sending more."),
     TOO_MANY_SESSIONS(
             603,
-            "The shard has reached its limit of 20000 sessions.",
+            "The shard has reached its limit of sessions.",
             "Share client instances, close unused ones, or wait for sessions to expire."),
     SESSION_TABLE_FULL(
             604,

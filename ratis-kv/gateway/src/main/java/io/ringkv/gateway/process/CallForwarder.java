@@ -8,6 +8,7 @@ import io.grpc.ServerMethodDefinition;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import io.ringkv.auth.AccessControl;
+import io.ringkv.auth.rules.SharedLimit;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.common.limit.Limits;
@@ -32,7 +33,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.Set;
-import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -52,8 +52,8 @@ final class CallForwarder {
     private final ShardMapPublisher maps;
     private final AccessControl access;
     private final EventLoops loops;
-    private final Semaphore calls = new Semaphore(CALLS_MAX);
-    private final Semaphore bufferedBytes = new Semaphore((int) Math.min(Integer.MAX_VALUE, BUFFERED_BYTES_MAX));
+    private final SharedLimit calls = new SharedLimit(CALLS_MAX);
+    private final SharedLimit bufferedBytes = new SharedLimit(BUFFERED_BYTES_MAX);
 
     /** @param loops those of the client port; they must add no credentials */
     CallForwarder(ShardMapPublisher maps, AccessControl access, EventLoops loops) {
@@ -89,10 +89,11 @@ final class CallForwarder {
                         peer,
                         call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR),
                         "forwarding a call")
-                .thenRunAsync(
-                        () -> {
+                .thenAcceptAsync(
+                        caller -> {
                             HostPort target = member(headers.get(Forwarding.TARGET));
                             forwarded.start(
+                                    caller.shareTag(),
                                     () -> Channels.open(target, loops, (EventLoop) loop),
                                     credentials(headers, peer),
                                     loop);

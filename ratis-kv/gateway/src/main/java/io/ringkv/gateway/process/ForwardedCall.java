@@ -8,13 +8,13 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.util.concurrent.EventExecutor;
+import io.ringkv.auth.rules.SharedLimit;
 import io.ringkv.common.error.ErrorCode;
 import io.ringkv.common.error.RingKvException;
 import io.ringkv.process.rpc.ArrivingMessage;
 import io.ringkv.rpc.support.FailureStatus;
 import java.util.Objects;
 import java.util.concurrent.Future;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +27,11 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
     private static final long CHECK_MILLIS = 100;
 
     private final ServerCall<byte[], byte[]> caller;
-    private final Semaphore calls;
-    private final Semaphore bufferedBytes;
+    private final SharedLimit calls;
+    private final SharedLimit bufferedBytes;
     private final ArrivingMessage arriving = ArrivingMessage.ofThisCall();
     private @Nullable ClientCall<byte[], byte[]> target;
+    private @Nullable Integer user;
     private Runnable release = () -> {};
     private int unsentRequestBytes;
     private int unsentReplyBytes;
@@ -38,27 +39,28 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
     private boolean isHalfClosed;
     private boolean isClosed;
 
-    /** The semaphores are shared by all forwarded calls. */
-    ForwardedCall(ServerCall<byte[], byte[]> caller, Semaphore calls, Semaphore bufferedBytes) {
+    /** The limits are shared by all forwarded calls. */
+    ForwardedCall(ServerCall<byte[], byte[]> caller, SharedLimit calls, SharedLimit bufferedBytes) {
         this.caller = caller;
         this.calls = calls;
         this.bufferedBytes = bufferedBytes;
     }
 
-    void start(Supplier<ManagedChannel> connect, Metadata headers, EventExecutor loop) {
+    void start(@Nullable Integer shareTag, Supplier<ManagedChannel> connect, Metadata headers, EventExecutor loop) {
         if (isClosed) {
             return;
         }
-        if (!calls.tryAcquire()) {
+        user = shareTag;
+        if (!calls.add(user, 1)) {
             throw new RingKvException(ErrorCode.UNAVAILABLE, "This process forwards too many calls");
         }
-        release = calls::release;
+        release = () -> calls.add(user, -1);
         ManagedChannel channel = connect.get();
         Future<?> check = loop.scheduleWithFixedDelay(this::reserve, CHECK_MILLIS, CHECK_MILLIS, TimeUnit.MILLISECONDS);
         release = () -> {
             check.cancel(false);
             channel.shutdownNow();
-            calls.release();
+            calls.add(user, -1);
         };
         ClientCall<byte[], byte[]> call =
                 channel.newCall(caller.getMethodDescriptor(), CallOptions.DEFAULT.withExecutor(loop));
@@ -77,9 +79,7 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
             return;
         }
         int more = (int) arriving.bytes() + unsentRequestBytes + unsentReplyBytes - reservedBytes;
-        if (more <= 0) {
-            bufferedBytes.release(-more);
-        } else if (!bufferedBytes.tryAcquire(more)) {
+        if (!bufferedBytes.add(user, more)) {
             fail(new RingKvException(ErrorCode.CONNECTION_LOST, "The buffers for forwarded calls are full"));
             return;
         }
@@ -148,7 +148,7 @@ final class ForwardedCall extends ServerCall.Listener<byte[]> {
     @Override
     public void onComplete() {
         isClosed = true;
-        bufferedBytes.release(reservedBytes);
+        bufferedBytes.add(user, -reservedBytes);
         release.run();
     }
 

@@ -165,9 +165,12 @@ public final class ProcessRuntime<I> {
     public Gateway openGateway(
             String id, Supplier<String> label, ProcessAddresses addresses, long heapBytes, List<String> neighbours)
             throws IOException {
+        HostPort advertised = HostPort.parse(addresses.client());
         Gateway.Owner owner = new Gateway.Owner(
                 config.listenHost(),
-                HostPort.parse(addresses.client()),
+                config.ports().client() == 0
+                        ? advertised
+                        : new HostPort(advertised.host(), config.ports().client()),
                 config.ports().client() == 0,
                 heapBytes,
                 loops,

@@ -20,6 +20,7 @@ import io.ringkv.server.frontend.codec.MalformedFrameException;
 import io.ringkv.server.frontend.codec.RequestHeader;
 import io.ringkv.server.frontend.codec.WireBuffer;
 import java.util.List;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.RejectedExecutionException;
@@ -67,7 +68,10 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
     private final AtomicLong unansweredBytes = new AtomicLong();
     private final Queue<Runnable> waitingForRoom = new ConcurrentLinkedQueue<>();
     private volatile boolean open = true;
-    private boolean countsForUser;
+    /** The tag of the user for whose share this stream counts. */
+    private @Nullable Integer share;
+
+    private boolean hadUser;
     private int idleTicksOfDeletedUser;
     private volatile Object client = this;
     private final AtomicLong silentMillis = new AtomicLong();
@@ -286,14 +290,24 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
         if (!open || caller == null) {
             return;
         }
-        if (!countsForUser && caller.isSignedInUser()) {
-            Refusal refusal = streams.assign(caller.tag());
-            countsForUser = refusal == null;
+        Integer due = caller.shareTag();
+        if (!Objects.equals(due, share)) {
+            hadUser |= caller.isSignedInUser();
+            releaseShare();
+            Refusal refusal = due == null ? null : streams.assign(due);
+            share = refusal == null ? due : null;
             if (refusal != null) {
                 failNow(refusal);
             }
-        } else if (countsForUser && !caller.userExists() && ++idleTicksOfDeletedUser > DELETED_USER_TICKS) {
+        } else if (hadUser && !caller.userExists() && ++idleTicksOfDeletedUser > DELETED_USER_TICKS) {
             failNow(Refusal.of(ErrorCode.CONNECTION_LOST, "The user of this stream was deleted"));
+        }
+    }
+
+    private void releaseShare() {
+        if (share != null) {
+            streams.release(share);
+            share = null;
         }
     }
 
@@ -439,9 +453,7 @@ final class ClientStream extends ServerCall.Listener<byte[]> implements ReplySin
             open = false;
             out.close();
             streams.remove(this);
-            if (countsForUser && caller != null) {
-                streams.release(caller.tag());
-            }
+            releaseShare();
         }
         runWaiting();
     }

@@ -242,7 +242,9 @@ final class RequestDispatcher {
         }
         long sessionsMax = opens ? SessionTableLimit.sessionsMax(host) : Integer.MAX_VALUE;
         // A RESOLVE may store a result too, but clients need it most when the table is full.
-        long bytesMax = (type == Opcode.RESOLVE ? 2 : 1) * Limits.MAX_SESSION_BYTES;
+        // One user's share of the raised limit must stay below the normal one.
+        long marginBytes = Limits.MAX_SESSION_BYTES / (rights.user().isEmpty() ? 1 : 8);
+        long bytesMax = Limits.MAX_SESSION_BYTES + (type == Opcode.RESOLVE ? marginBytes : 0);
         int retryAfterMillis = context.settings().retryAfterMillis();
         Caller caller = exchange.sink().caller();
         return caller == null || rights.user().isEmpty()

@@ -14,6 +14,9 @@ import io.ringkv.client.Bytes;
 import io.ringkv.client.ClientOptions;
 import io.ringkv.client.Credentials;
 import io.ringkv.client.RingKvClient;
+import io.ringkv.client.Watch;
+import io.ringkv.client.WatchEvent;
+import io.ringkv.client.WatchRequest;
 import io.ringkv.client.wiring.ClientTls;
 import io.ringkv.common.shardmap.ServerRecord;
 import io.ringkv.process.tls.PeerIdentity;
@@ -30,6 +33,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -61,6 +65,16 @@ final class ForwardingIT {
                 assertThat(Backups.create(operator, backup, Duration.ofSeconds(60))
                                 .records())
                         .isEqualTo(64);
+                try (Watch watch =
+                        user.watch(WatchRequest.prefix(Bytes.utf8("app/"))).join()) {
+                    user.transact(transaction -> {
+                                IntStream.range(0, 64).forEach(i -> transaction.delete(Bytes.utf8("app/" + i)));
+                                return CompletableFuture.completedFuture(true);
+                            })
+                            .join();
+                    assertThat(Stream.generate(watch.iterator()::next).limit(64))
+                            .hasOnlyElementsOfType(WatchEvent.Delete.class);
+                }
             }
 
             EventLoops secured = ClientTls.apply(cluster.clientOptions().build().tls(), () -> loops)
