@@ -26,8 +26,7 @@ final class WatchStream implements BodyStream {
     /** A piece ends with the event that reaches this size. */
     private static final int PIECE_BYTES = 64 << 10;
 
-    /** Just above what a connection may always hold, so that a refused page is not fetched again while the memory is full. */
-    private static final int FETCH_BYTES = 17 << 10;
+    
 
     /** Charged for the objects of an event. */
     private static final int EVENT_BYTES = 256;
@@ -50,7 +49,11 @@ final class WatchStream implements BodyStream {
     private boolean endsListing;
 
     private boolean ended;
-    private boolean wasRefused;
+    
+/** The size of the page that did not fit. The next piece reserves it first, so that it is fetched only once more. */
+private long refusedBytes;
+
+private long reservedBytes;
     private @Nullable Reservation reservation;
     private int idleBatches;
     private long heldBytes;
@@ -72,14 +75,19 @@ final class WatchStream implements BodyStream {
 
     /** An idle stream reserves nothing, so each page is charged when it arrives. */
     private boolean admits(long pageBytes) {
-        boolean fits = reservation != null && reservation.tryAdd(pageBytes);
-        wasRefused |= !fits;
-        return fits;
+        if (pageBytes > reservedBytes && (reservation == null || !reservation.tryAdd(pageBytes - reservedBytes))) {
+refusedBytes = pageBytes;
+return false;
+}
+reservedBytes = Math.max(0, reservedBytes - pageBytes);
+refusedBytes = 0;
+return true;
     }
 
     @Override
     public CompletableFuture<byte[]> next(Reservation memory) {
         reservation = memory;
+reservedBytes = 0;
         try {
             signedIn.run();
         } catch (RingKvException e) {
@@ -89,9 +97,10 @@ final class WatchStream implements BodyStream {
             return CompletableFuture.completedFuture(encode(new ByteArrayOutputStream()));
         }
         // Sending buffered changes frees memory, so it must not wait for memory.
-        if (wasRefused && (watch.bufferedBytes() == 0 || (lists && owesSynced))) {
-            memory.need(FETCH_BYTES);
-            wasRefused = false;
+        if (refusedBytes > 0 && (watch.bufferedBytes() == 0 || (lists && owesSynced))) {
+            memory.need(refusedBytes);
+reservedBytes = refusedBytes;
+refusedBytes = 0;
         }
         return watch.next().handle((batch, failure) -> {
             if (failure != null) {
