@@ -26,8 +26,6 @@ final class WatchStream implements BodyStream {
     /** A piece ends with the event that reaches this size. */
     private static final int PIECE_BYTES = 64 << 10;
 
-    
-
     /** Charged for the objects of an event. */
     private static final int EVENT_BYTES = 256;
 
@@ -49,11 +47,11 @@ final class WatchStream implements BodyStream {
     private boolean endsListing;
 
     private boolean ended;
-    
-/** The size of the page that did not fit. The next piece reserves it first, so that it is fetched only once more. */
-private long refusedBytes;
 
-private long reservedBytes;
+    /** The size of the page that did not fit. The next piece reserves it first, so that it is fetched only once more. */
+    private long refusedBytes;
+
+    private long reservedBytes;
     private @Nullable Reservation reservation;
     private int idleBatches;
     private long heldBytes;
@@ -76,18 +74,18 @@ private long reservedBytes;
     /** An idle stream reserves nothing, so each page is charged when it arrives. */
     private boolean admits(long pageBytes) {
         if (pageBytes > reservedBytes && (reservation == null || !reservation.tryAdd(pageBytes - reservedBytes))) {
-refusedBytes = pageBytes;
-return false;
-}
-reservedBytes = Math.max(0, reservedBytes - pageBytes);
-refusedBytes = 0;
-return true;
+            refusedBytes = pageBytes;
+            return false;
+        }
+        reservedBytes = Math.max(0, reservedBytes - pageBytes);
+        refusedBytes = 0;
+        return true;
     }
 
     @Override
     public CompletableFuture<byte[]> next(Reservation memory) {
         reservation = memory;
-reservedBytes = 0;
+        reservedBytes = 0;
         try {
             signedIn.run();
         } catch (RingKvException e) {
@@ -99,8 +97,8 @@ reservedBytes = 0;
         // Sending buffered changes frees memory, so it must not wait for memory.
         if (refusedBytes > 0 && (watch.bufferedBytes() == 0 || (lists && owesSynced))) {
             memory.need(refusedBytes);
-reservedBytes = refusedBytes;
-refusedBytes = 0;
+            reservedBytes = refusedBytes;
+            refusedBytes = 0;
         }
         return watch.next().handle((batch, failure) -> {
             if (failure != null) {

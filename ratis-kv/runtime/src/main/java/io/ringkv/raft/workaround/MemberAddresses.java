@@ -16,6 +16,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServerRpc;
@@ -47,6 +48,8 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
     /** By member id; null while the node is isolated. */
     private volatile @Nullable Map<Long, String> current = Map.of();
 
+    private volatile LongConsumer reconnect = member -> {};
+
     public MemberAddresses(HostWatch.Lookup lookup) {
         this.lookup = lookup;
     }
@@ -64,6 +67,7 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("this version of Ratis creates its connections differently", e);
         }
+        reconnect = member -> proxies.resetProxy(RaftIds.peer(member));
         NameResolverRegistry.getDefaultRegistry().register(this);
     }
 
@@ -129,6 +133,7 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
         private final RaftMember member;
         private final Args args;
         private @Nullable HostWatch watch;
+        private boolean hasResolved;
 
         Resolver(RaftMember member, Args args) {
             this.member = member;
@@ -147,10 +152,19 @@ public final class MemberAddresses extends NameResolverProvider implements AutoC
                     lookup,
                     Objects.requireNonNull(args.getOffloadExecutor(), "offload executor"),
                     args.getScheduledExecutorService(),
-                    found -> listener.onResult(resultOf(found)));
+                    found -> report(listener, found));
             watch = started;
             watches.add(started);
             started.refresh();
+        }
+
+        /** A channel whose member has moved is replaced, because gRPC may keep the failure of the old address. */
+        private void report(Listener2 listener, List<InetSocketAddress> found) {
+            if (hasResolved && found.isEmpty()) {
+                Objects.requireNonNull(args.getOffloadExecutor()).execute(() -> reconnect.accept(member.id()));
+            }
+            hasResolved = !found.isEmpty();
+            listener.onResult(resultOf(found));
         }
 
         private @Nullable HostPort address() {
