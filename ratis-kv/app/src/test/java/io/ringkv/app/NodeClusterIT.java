@@ -1,6 +1,7 @@
 package io.ringkv.app;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -14,6 +15,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.id.ServerId;
 import io.ringkv.common.wire.IdMessages;
 import io.ringkv.process.config.ConfigLoader;
+import io.ringkv.rpc.BootstrapRequest;
 import io.ringkv.rpc.ClusterGrpc;
 import io.ringkv.rpc.ClusterStatus;
 import io.ringkv.rpc.GetStatusRequest;
@@ -101,6 +103,22 @@ final class NodeClusterIT {
             assertThat(Objects.requireNonNull(server(emptied).shardMap()).cluster())
                     .isEqualTo(cluster);
         }
+        BootstrapRequest another = BootstrapRequest.newBuilder()
+                .setAdaptiveDefaults(true)
+                .addManagerAddresses(address(0))
+                .setSettings(io.ringkv.rpc.ClusterSettings.newBuilder().setExpectedServers(1))
+                .build();
+        assertThatThrownBy(() ->
+                        call(0, channel -> ManagerGrpc.newBlockingStub(channel).bootstrap(another)))
+                .hasMessageContaining("This node belongs to cluster " + cluster);
+    }
+
+    @Test
+    void theAdvertisedPortMovesNoListener() {
+        start(0, "join", address(1), "advertise-port", Integer.toString(basePort + 20));
+
+        assertThat(identify(0).getManager().getClientAddress()).isEqualTo(address(2));
+        assertThat(server(0).gateway().addresses()).containsEntry("http", "127.0.0.1:" + (basePort + 3));
     }
 
     /** Two nodes have accepted a bootstrap when all stop. If one of them loses its data, the bootstrap cannot be resumed. */

@@ -30,7 +30,7 @@ public record RingPicture(List<String> title, List<Server> servers, List<Arc> ar
      * @param well whether it is in service: ACTIVE or DRAINING
      * @param replicas how many shards have a replica on it
      * @param leaders how many it leads
-     * @param bytes data it holds
+     * @param bytes data it holds; -1 if that and its leaders are unknown
      */
     public record Server(String label, String note, boolean well, int replicas, int leaders, long bytes) {}
 
@@ -42,7 +42,7 @@ public record RingPicture(List<String> title, List<Server> servers, List<Arc> ar
      * @param leader index of the server that leads it, -1 if none does
      * @param replicas where it has replicas
      * @param keys how many keys it holds
-     * @param bytes how much data
+     * @param bytes how much data; -1 if that and its keys are unknown
      */
     public record Arc(int shard, TokenRange range, int leader, List<Copy> replicas, long keys, long bytes) {
         /** Keeps a copy. */

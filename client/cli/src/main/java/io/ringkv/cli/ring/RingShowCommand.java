@@ -73,7 +73,7 @@ public final class RingShowCommand extends InspectCommand {
         List<String> title = List.of(
                 "ring epoch " + view.status().getRingEpoch(),
                 arcs.size() + " shards, " + view.status().getReplicationFactor() + " replicas each",
-                isHealthy ? "healthy" : "not healthy");
+                isHealthy ? "healthy" : view.status().getComplete() ? "not healthy" : "leaders unknown");
         List<RingPicture.Move> moves = view.status().getOperationsList().stream()
                 .filter(operation ->
                         operation.getTarget() != 0 && !operation.getKind().equals(TRANSFER))
@@ -94,7 +94,7 @@ public final class RingShowCommand extends InspectCommand {
                 view.isInService(server.getServer().getServerId()),
                 view.placedReplicas(server),
                 view.leaders(server),
-                server.getDataBytes());
+                view.status().getComplete() ? server.getDataBytes() : -1);
     }
 
     private static RingPicture.Arc arc(ClusterView view, ShardStatus shard, Map<Long, Integer> places) {
@@ -112,7 +112,7 @@ public final class RingShowCommand extends InspectCommand {
                 places.getOrDefault(shard.getLeader(), -1),
                 copies,
                 shard.getKeys(),
-                shard.getDataBytes());
+                view.status().getComplete() ? shard.getDataBytes() : -1);
     }
 
     /** A replica without a status entry is assumed to be healthy. */

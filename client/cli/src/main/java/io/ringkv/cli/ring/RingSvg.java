@@ -144,8 +144,11 @@ public final class RingSvg {
     private void arc(RingPicture.Arc arc) {
         String leader = arc.leader() < 0 ? "(none)" : label(arc.leader());
         add(
-                "<g><title>shard %d, leader %s, %s keys, %s, %s</title>\n",
-                arc.shard(), escape(leader), Sizes.count(arc.keys()), Sizes.bytes(arc.bytes()), arc.range());
+                "<g><title>shard %d, leader %s, %s, %s</title>\n",
+                arc.shard(),
+                escape(leader),
+                arc.bytes() < 0 ? "size unknown" : Sizes.count(arc.keys()) + " keys, " + Sizes.bytes(arc.bytes()),
+                arc.range());
         add("<path fill=\"%s\" d=\"%s\"/>\n", ServerColors.web(arc.leader()), band(arc, BAND_INNER, BAND_OUTER));
         if (arc.size() * 2 * Math.PI * BAND_INNER >= LABEL_ARC_LEAST) {
             double middle = (BAND_INNER + BAND_OUTER) / 2;
@@ -289,8 +292,13 @@ public final class RingSvg {
                 escape(note(server)));
         if (isRoomy) {
             add(
-                    "<text class=\"faint\" font-size=\"12\" x=\"%d\" y=\"%d\">leads %d of %d replicas, %s</text>\n",
-                    x + 28, y + 15, server.leaders(), server.replicas(), Sizes.bytes(server.bytes()));
+                    "<text class=\"faint\" font-size=\"12\" x=\"%d\" y=\"%d\">%s</text>\n",
+                    x + 28,
+                    y + 15,
+                    server.bytes() < 0
+                            ? server.replicas() + " replicas"
+                            : "leads " + server.leaders() + " of " + server.replicas() + " replicas, "
+                                    + Sizes.bytes(server.bytes()));
         }
     }
 
