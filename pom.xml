@@ -914,6 +914,8 @@
                 <goals>
                   <goal>jar-no-fork</goal>
                 </goals>
+                <!-- Before the shade plugin, which adds the sources of what it includes. -->
+                <phase>prepare-package</phase>
               </execution>
             </executions>
           </plugin>
@@ -923,12 +925,24 @@
             <version>3.12.0</version>
             <configuration>
               <sourcepath>${project.basedir}/../library/src/main/java</sourcepath>
-              <subpackages>io.ringkv.client:io.ringkv.common</subpackages>
+              <sourceFileIncludes>
+                <include>io/ringkv/client/*.java</include>
+                <include>io/ringkv/client/backup/*.java</include>
+                <include>io/ringkv/common/**/*.java</include>
+              </sourceFileIncludes>
               <doclint>none</doclint>
               <quiet>true</quiet>
               <detectJavaApiLink>false</detectJavaApiLink>
               <detectOfflineLinks>false</detectOfflineLinks>
               <legacyMode>true</legacyMode>
+              <!-- The classes that the documented ones refer to. -->
+              <additionalDependencies>
+                <dependency>
+                  <groupId>io.ringkv</groupId>
+                  <artifactId>ringkv-client</artifactId>
+                  <version>${project.version}</version>
+                </dependency>
+              </additionalDependencies>
             </configuration>
             <executions>
               <execution>
