@@ -93,6 +93,7 @@
     <ratis.version>3.3.0</ratis.version>
     <ratis-thirdparty.version>1.1.0</ratis-thirdparty.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <createSourcesJar>false</createSourcesJar>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <spring-data.version>4.1.3</spring-data.version>
   </properties>

@@ -64,6 +64,7 @@
             <phase>${shaded.phase}</phase>
             <configuration>
               <createDependencyReducedPom>false</createDependencyReducedPom>
+              <createSourcesJar>${createSourcesJar}</createSourcesJar>
               <artifactSet>
                 <includes>
                   <include>com.google.code.gson</include>
