@@ -11,6 +11,7 @@ import io.ringkv.gateway.api.HttpApi;
 import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Protocol;
 import io.ringkv.gateway.net.TestConnection;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -41,7 +42,7 @@ class HttpProtocolTest {
                 routes,
                 new OriginCheck(List.of("kv.example.com", "*.svc.local")),
                 TestLogins.failing("The request is valid"),
-                InstantSource.system());
+                InstantSource.fixed(Instant.EPOCH));
     }
 
     @ParameterizedTest

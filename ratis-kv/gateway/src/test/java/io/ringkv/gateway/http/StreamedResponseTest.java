@@ -6,6 +6,7 @@ import io.ringkv.gateway.kv.TestLogins;
 import io.ringkv.gateway.net.Reservation;
 import io.ringkv.gateway.net.TestConnection;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,7 @@ class StreamedResponseTest {
             routes,
             new OriginCheck(List.of()),
             TestLogins.failing("No operation is expected"),
-            InstantSource.system()));
+            InstantSource.fixed(Instant.EPOCH)));
     private final Body body = new Body();
     private final Response response = new Response(200, Map.of(), new byte[0], body);
 

@@ -323,7 +323,9 @@ final class GatewayAccessIT {
 
     @Test
     void leasesAndIdempotencyKeysBelongToTheirUserFromBeforeTheEnabling() {
-        assertThat(incrementOnce(bob, "app/once")).isEqualTo(earlyIncrement).contains("\"value\":1");
+        assertThat(incrementOnce(bob, "app/once").replaceFirst("Date: .*", ""))
+                .isEqualTo(earlyIncrement.replaceFirst("Date: .*", ""))
+                .contains("\"value\":1");
         assertThat(incrementOnce(eve, "eve/once")).contains("\"value\":1");
         assertThat(incrementOnce(bob, "app/twice")).contains("IDEMPOTENCY_KEY_REUSED");
         assertThat(http("GET /v1/leases", bob)).contains(earlyLease);

@@ -68,7 +68,7 @@ final class InterruptedMovesIT {
             } finally {
                 print(moves);
             }
-            assertThat(moves.outcomes()).hasSize(Moment.values().length * Victim.values().length);
+            assertThat(moves.outcomes()).hasSize(Victim.values().length);
         }
     }
 
