@@ -161,7 +161,7 @@ public final class RingText {
             String letter = colored ? paint(i, letter(i)) : String.valueOf(letter(i));
             legend.add(letter + " " + server.label()
                     + " ".repeat(width - server.label().length())
-                    + "  leads " + (server.bytes() < 0 ? "?" : server.leaders()) + " of " + server.replicas() + "  "
+                    + "  leads " + server.leaders() + " of " + server.replicas() + "  "
                     + server.note());
         }
         if (picture.arcs().stream().anyMatch(arc -> arc.leader() < 0)) {
