@@ -25,6 +25,7 @@
     <module>client/cli</module>
     <module>ratis-kv/runtime</module>
     <module>ratis-kv/gateway</module>
+    <module>ratis-kv/etcd</module>
     <module>ratis-kv/server</module>
     <module>shard-manager</module>
     <module>tests/testkit</module>
@@ -153,6 +154,11 @@
       <dependency>
         <groupId>io.ringkv</groupId>
         <artifactId>ringkv-gateway</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.ringkv</groupId>
+        <artifactId>ringkv-etcd</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -19,7 +19,7 @@
   <dependencies>
     <dependency>
       <groupId>io.ringkv</groupId>
-      <artifactId>ringkv-gateway</artifactId>
+      <artifactId>ringkv-etcd</artifactId>
     </dependency>
     <dependency>
       <groupId>io.ringkv</groupId>

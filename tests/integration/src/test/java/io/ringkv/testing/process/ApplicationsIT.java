@@ -42,6 +42,7 @@ final class ApplicationsIT {
             "ringkv-client-shaded", "client/shaded",
             "ringkv-runtime", "ratis-kv/runtime",
             "ringkv-gateway", "ratis-kv/gateway",
+            "ringkv-etcd", "ratis-kv/etcd",
             "ringkv-server", "ratis-kv/server",
             "ringkv-manager", "shard-manager",
             "ringkv-testing", "tests/testkit");
