@@ -287,6 +287,15 @@
 # Environment: RINGKV_SNAPSHOT_AGE
 #snapshot.age: 1h
 
+# Up to this size of a shard, its snapshots are copies, from which a server can rebuild a damaged
+# store by itself. The snapshots of a larger shard share the files of the store, unless the shard
+# has only one replica.
+# Too small: damage is repaired over the network
+# Too large: snapshots take more disk space and bandwidth
+# Value: a size such as 64KiB or 4MiB, 0B to 1TiB
+# Environment: RINGKV_SNAPSHOT_COPY_MAX
+#snapshot.copy-max: 32MiB
+
 # Maximum total bytes per second at which this server sends snapshots, to replicas that are moving
 # to another server or have fallen far behind.
 # Too small: moves and repairs are slow

@@ -19,6 +19,9 @@ public final class FeatureLevel {
     /** The first level with wall-clock deadlines, and with TTLs below 1 s or above 365 days. */
     public static final int DEADLINES = 3;
 
+    /** The first level whose snapshots may consist of several files. */
+    public static final int LINKED_SNAPSHOTS = 3;
+
     private FeatureLevel() {}
 
     /** The level in a protocol field. The first release does not send these fields, so 0 means level 1. */

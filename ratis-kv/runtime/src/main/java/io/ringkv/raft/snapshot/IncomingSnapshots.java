@@ -134,6 +134,7 @@ public final class IncomingSnapshots implements ServerInterceptor {
         private volatile boolean isWriting;
         private volatile long writtenNanos;
         private volatile boolean isOver;
+        private long receivedBytes;
 
         Transfer(ServerCall<Q, R> call) {
             super(call);
@@ -179,8 +180,8 @@ public final class IncomingSnapshots implements ServerInterceptor {
             }
             destination = named;
             for (FileChunkProto part : chunk.getFileChunksList()) {
-                progress =
-                        new TransferProgress(chunk.getTermIndex().getIndex(), part.getOffset(), chunk.getTotalSize());
+                progress = new TransferProgress(chunk.getTermIndex().getIndex(), receivedBytes, chunk.getTotalSize());
+                receivedBytes += part.getData().size();
             }
             return true;
         }

@@ -147,8 +147,8 @@ public final class SnapshotDirectory implements StateMachineStorage {
             Path target = directory.resolve(nameOf(snapshot.file()));
             if (!Files.exists(target)) {
                 DurableFiles.createDirectories(directory);
-                DurableFiles.forceTree(snapshot.file());
-                DurableFiles.move(snapshot.file(), target);
+                DurableFiles.forceTree(Objects.requireNonNull(snapshot.file().getParent()));
+                SnapshotParts.move(snapshot.file(), target);
                 LOG.info("event=snapshot-recovered group={} snapshot={}", nameOf(group), nameOf(target));
             }
         }
@@ -224,10 +224,10 @@ public final class SnapshotDirectory implements StateMachineStorage {
      *
      * @param finished a file on the same file system
      */
-    public Snapshot publish(Path finished, LogPosition position) throws IOException {
+    public synchronized Snapshot publish(Path finished, LogPosition position) throws IOException {
         Path target = directory.resolve("snapshot." + position.term() + "_" + position.index());
         DurableFiles.createDirectories(directory);
-        DurableFiles.move(finished, target);
+        SnapshotParts.move(finished, target);
         Snapshot snapshot = new Snapshot(target, position);
         use(snapshot);
         cleanupDue = true;
@@ -292,16 +292,19 @@ public final class SnapshotDirectory implements StateMachineStorage {
         deleteSideFiles();
     }
 
-    private void deleteSideFiles() throws IOException {
+    private synchronized void deleteSideFiles() throws IOException {
         for (Path path : list(directory)) {
             String name = nameOf(path);
-            if (name.endsWith(DAMAGED_SUFFIX) || name.endsWith(RECEIVED_SUFFIX)) {
+            Path main = SnapshotParts.mainOf(path);
+            if ((main != null && Files.notExists(main))
+                    || name.endsWith(DAMAGED_SUFFIX)
+                    || name.endsWith(RECEIVED_SUFFIX)) {
                 Files.deleteIfExists(path);
             }
         }
     }
 
-    private static List<Path> list(Path directory) throws IOException {
+    static List<Path> list(Path directory) throws IOException {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }

@@ -1,10 +1,10 @@
 package io.ringkv.raft.snapshot;
 
-import io.ringkv.common.file.DurableFiles;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
-import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -83,7 +83,9 @@ public final class SnapshotProgress {
     public void startOver(long index) {
         SnapshotDirectory.Snapshot latest = directory.latest();
         newestIndex = latest == null ? -1 : latest.position().index();
-        lastBytes = latest == null ? 0 : latest.file().toFile().length();
+        lastBytes = latest == null
+                ? 0
+                : costOf(latest.file(), latest.file().toFile().length());
         purgeableIndex = -1;
         returnedIndex = -1;
         appliedIndex = index;
@@ -93,6 +95,18 @@ public final class SnapshotProgress {
         requested = false;
         endForcing(new IOException("a snapshot from the leader has replaced the state"));
         share.set(entriesSince());
+    }
+
+    /**
+     * The size by which the next snapshot is scheduled. One that links its parts is cheap, but its state is large, so the log should
+     * still reach far enough back for a follower that was away.
+     */
+    private long costOf(Path snapshot, long bytes) {
+        try {
+            return SnapshotParts.list(snapshot).isEmpty() ? bytes : schedule.bytes();
+        } catch (IOException unknown) {
+            return bytes;
+        }
     }
 
     private long entriesSince() {
@@ -238,14 +252,14 @@ public final class SnapshotProgress {
         underWay = false;
         long index = finished.position().index();
         if (index < newestIndex || (index == newestIndex && forcing == null)) {
-            DurableFiles.deleteTree(finished.file());
+            SnapshotParts.delete(finished.file());
             return;
         }
         try {
             directory.publish(finished.file(), finished.position());
         } catch (IOException e) {
             // Another one will be written; this one only takes room.
-            Files.deleteIfExists(finished.file());
+            SnapshotParts.delete(finished.file());
             throw e;
         }
         hasFailed = false;
@@ -254,7 +268,7 @@ public final class SnapshotProgress {
             purgeableIndex = newestIndex;
         }
         newestIndex = index;
-        lastBytes = finished.sizeBytes();
+        lastBytes = costOf(Objects.requireNonNull(directory.latest()).file(), finished.sizeBytes());
         share.set(entriesSince());
     }
 

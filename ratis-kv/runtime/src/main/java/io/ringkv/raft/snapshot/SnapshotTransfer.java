@@ -1,9 +1,14 @@
 package io.ringkv.raft.snapshot;
 
+import com.google.common.collect.Iterables;
+import com.google.common.io.Closer;
 import io.ringkv.raft.RaftIds;
 import io.ringkv.raft.RatisStateMachine;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +37,7 @@ import org.slf4j.LoggerFactory;
  * Sends one snapshot to one follower, in the messages of Ratis' {@code installSnapshot} call.
  *
  * <p>A chunk is read only when flow control has passed on the previous one, so memory does not depend on the size of
- * the snapshot or the speed of the receiver. The file stays open, so it may be deleted meanwhile.
+ * the snapshot or the speed of the receiver. The files stay open, so they may be deleted meanwhile.
  *
  * <p>Invariant: every chunk carries a term in which this member led, and a configuration that it had in that term. The
  * transfer may therefore outlast the leadership: to the receiver its chunks are delayed messages, which it rejects once
@@ -50,13 +55,14 @@ final class SnapshotTransfer implements Callable<Void> {
     private final FollowerInfo follower;
     private final boolean joining;
     private final SnapshotInfo snapshot;
-    private final FileInfo file;
+    private final Deque<FileChunkReader> files = new ArrayDeque<>();
     private final Supplier<NettyChannelBuilder> target;
     private final TransferRate rate;
     private final OutgoingSnapshots outgoing;
     private final InstallSnapshotRequestProto template;
     private final int chunkBytes;
     private final String requestId = UUID.randomUUID().toString();
+    private long totalBytes;
     private int sentChunks;
     private int acknowledgedChunks;
     private boolean allSent;
@@ -74,7 +80,7 @@ final class SnapshotTransfer implements Callable<Void> {
         this.follower = appender.getFollower();
         this.joining = appender.getLeaderState().isFollowerBootstrapping(follower);
         this.snapshot = snapshot;
-        this.file = snapshot.getFiles().get(0);
+
         this.target = target;
         this.rate = rate;
         this.outgoing = outgoing;
@@ -95,10 +101,16 @@ final class SnapshotTransfer implements Callable<Void> {
     public @Nullable Void call() throws IOException, InterruptedException {
         long member = RaftIds.member(follower.getId());
         Path root = division.getRaftStorage().getStorageDir().getRoot().toPath().toAbsolutePath();
-        try (FileChunkReader chunks = FileChunkReader.newInstance(file, root.relativize(file.getPath()));
+        try (Closer opened = Closer.create();
                 RaftCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call = new RaftCall<>(
                         target, RaftServerProtocolServiceGrpc.getInstallSnapshotMethod(), new Metadata())) {
-            send(chunks, call, member);
+            Path main = snapshot.getFiles().get(0).getPath();
+            for (Path path : Iterables.concat(SnapshotParts.list(main), List.of(main))) {
+                FileInfo file = new FileInfo(path, null);
+                files.add(opened.register(FileChunkReader.newInstance(file, root.relativize(path))));
+                totalBytes += file.getFileSize();
+            }
+            send(call, member);
             call.finish();
         } catch (IOException | StatusException | RuntimeException e) {
             outgoing.failed(member);
@@ -106,9 +118,9 @@ final class SnapshotTransfer implements Callable<Void> {
                 // Otherwise every attempt would send the same file until the next snapshot is due.
                 ((RatisStateMachine) division.getStateMachine()).replaceSnapshotIfDamaged();
             }
-            throw new IOException(acknowledgedBytes() + " of " + file.getFileSize() + " bytes were sent: " + e, e);
+            throw new IOException(acknowledgedBytes() + " of " + totalBytes + " bytes were sent: " + e, e);
         }
-        outgoing.note(member, new TransferProgress(snapshot.getIndex(), file.getFileSize(), file.getFileSize()));
+        outgoing.note(member, new TransferProgress(snapshot.getIndex(), totalBytes, totalBytes));
         LOG.info(
                 "event=snapshot-sent group={} to={} index={} bytes={}",
                 division.getMemberId().getGroupId(),
@@ -118,8 +130,7 @@ final class SnapshotTransfer implements Callable<Void> {
         return null;
     }
 
-    private void send(
-            FileChunkReader chunks, RaftCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call, long member)
+    private void send(RaftCall<InstallSnapshotRequestProto, InstallSnapshotReplyProto> call, long member)
             throws IOException, InterruptedException, StatusException {
         isReading = false;
         long repliedNanos = System.nanoTime();
@@ -127,7 +138,7 @@ final class SnapshotTransfer implements Callable<Void> {
             if (!division.getInfo().isAlive()) {
                 throw new IOException("this replica was closed");
             }
-            outgoing.note(member, new TransferProgress(snapshot.getIndex(), acknowledgedBytes(), file.getFileSize()));
+            outgoing.note(member, new TransferProgress(snapshot.getIndex(), acknowledgedBytes(), totalBytes));
             InstallSnapshotReplyProto reply = call.poll(POLL_MILLIS, !allSent);
             if (reply != null) {
                 repliedNanos = System.nanoTime();
@@ -136,7 +147,7 @@ final class SnapshotTransfer implements Callable<Void> {
                 }
                 acknowledge(reply);
             } else if (!allSent && call.isReady()) {
-                InstallSnapshotRequestProto request = nextRequest(chunks);
+                InstallSnapshotRequestProto request = nextRequest();
                 rate.acquire(request.getSerializedSize());
                 call.send(request);
             } else {
@@ -145,18 +156,21 @@ final class SnapshotTransfer implements Callable<Void> {
         }
     }
 
-    private InstallSnapshotRequestProto nextRequest(FileChunkReader chunks) throws IOException {
+    private InstallSnapshotRequestProto nextRequest() throws IOException {
         isReading = true;
-        FileChunkProto chunk = chunks.readFileChunk(chunkBytes);
+        FileChunkProto chunk = files.element().readFileChunk(chunkBytes);
         isReading = false;
-        allSent = chunk.getDone();
+        if (chunk.getDone()) {
+            files.remove();
+        }
+        allSent = files.isEmpty();
         return template.toBuilder()
                 .setSnapshotChunk(SnapshotChunkProto.newBuilder()
                         .setRequestId(requestId)
                         .setRequestIndex(sentChunks++)
                         .setTermIndex(snapshot.getTermIndex().toProto())
                         .addFileChunks(chunk)
-                        .setTotalSize(file.getFileSize())
+                        .setTotalSize(totalBytes)
                         .setDone(allSent))
                 .build();
     }
@@ -184,8 +198,7 @@ final class SnapshotTransfer implements Callable<Void> {
 
     private void checkSilence(long silentMillis) throws IOException {
         boolean isVerifying = isVerifying();
-        long timeoutMillis =
-                STALL_TIMEOUT_MILLIS + (isVerifying ? file.getFileSize() / SLOWEST_CHECK_BYTES_PER_MILLI : 0);
+        long timeoutMillis = STALL_TIMEOUT_MILLIS + (isVerifying ? totalBytes / SLOWEST_CHECK_BYTES_PER_MILLI : 0);
         if (silentMillis > timeoutMillis) {
             throw new IOException("the receiver did not reply for " + timeoutMillis + " ms");
         }
@@ -197,6 +210,6 @@ final class SnapshotTransfer implements Callable<Void> {
     }
 
     private long acknowledgedBytes() {
-        return Math.min(file.getFileSize(), (long) acknowledgedChunks * chunkBytes);
+        return Math.min(totalBytes, (long) acknowledgedChunks * chunkBytes);
     }
 }

@@ -13,7 +13,12 @@ import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ShardLogEntries;
 import io.ringkv.server.replica.ShardReplica;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -135,19 +140,25 @@ public final class Compactor implements AutoCloseable {
     }
 
     private long diskBytes(HostedReplica replica) {
-        return treeBytes(paths.raft().resolve(replica.group().toString()).toFile())
-                + treeBytes(paths.store(replica.group()).toFile());
+        Set<Object> seen = new HashSet<>();
+        return treeBytes(paths.raft().resolve(replica.group().toString()).toFile(), seen)
+                + treeBytes(paths.store(replica.group()).toFile(), seen);
     }
 
-    /** A file that is deleted meanwhile counts as empty. */
-    private static long treeBytes(File file) {
+    /** A file that is deleted meanwhile counts as empty, and one with several links once. */
+    private static long treeBytes(File file, Set<Object> seen) {
         File[] children = file.listFiles();
         if (children == null) {
-            return file.length();
+            try {
+                BasicFileAttributes found = Files.readAttributes(file.toPath(), BasicFileAttributes.class);
+                return found.fileKey() == null || seen.add(found.fileKey()) ? found.size() : 0;
+            } catch (IOException deleted) {
+                return 0;
+            }
         }
         long bytes = 0;
         for (File child : children) {
-            bytes += treeBytes(child);
+            bytes += treeBytes(child, seen);
         }
         return bytes;
     }

@@ -20,7 +20,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One compaction of one replica, which keeps serving: writes a snapshot, rebuilds the store from it if that is smaller, and
+ * One compaction of one replica, which keeps serving: merges its tables if that frees space, writes a snapshot, and
  * deletes the older snapshots and the log before it. {@link LogCompaction} says why a crash loses nothing.
  *
  * <p>Used by one thread, which it blocks.

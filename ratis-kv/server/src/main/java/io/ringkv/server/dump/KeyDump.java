@@ -50,8 +50,7 @@ public final class KeyDump implements Closeable {
             background,
             new SnapshotPermit(),
             new WriteBufferBudget(WRITE_BUFFER_BYTES),
-            EngineSettings.DEFAULTS,
-            ""));
+            EngineSettings.DEFAULTS));
     private final SortedMap<DumpedReplica, Path> files = new TreeMap<>(LIVE_LAST);
     private final List<SortedRun> opened = new ArrayList<>();
     private final PriorityQueue<SortedRun> runs =

@@ -56,21 +56,24 @@ public interface ShardEngine extends AutoCloseable {
     SnapshotFile pollSnapshot(Path directory) throws IOException, EngineFailedException;
 
     /**
-     * Has the store rebuilt from the next snapshot that starts, if that would make it smaller. May be called from any
+     * Has the store's tables merged before the next snapshot that starts, if that would make it smaller. May be called from any
      * thread.
      *
-     * @return completes when the old store is deleted or is small enough, or with the {@link IOException} that says why
+     * @return completes when the old tables are deleted or are small enough, or with the {@link IOException} that says why
      *     it stays; possibly never if the engine closes or fails first
      */
     default CompletableFuture<Void> shrinkStore() {
         return CompletableFuture.completedFuture(null);
     }
 
+    /** Has the next snapshot hold all records in one file, which also verifies them. May be called from any thread. */
+    default void copyNextSnapshot() {}
+
     /** Cancels the running snapshot, leaving no file. Never blocks; may be called from any thread. */
     default void giveUpSnapshot() {}
 
     /**
-     * Whether applying is blocked until the running snapshot ends, because too much has been written since it started.
+     * Whether applying is blocked until a write buffer has been flushed.
      * May be called from any thread.
      */
     default boolean isHeldUp() {
@@ -133,7 +136,7 @@ public interface ShardEngine extends AutoCloseable {
     }
 
     /**
-     * Closes cleanly, so that the next open needs no snapshot if the files are unchanged. Never throws; failures are
+     * Flushes and closes, so that the next open has nothing to replay. Never throws; failures are
      * logged.
      */
     @Override

@@ -17,6 +17,11 @@ public interface ShardView {
     /** The record of an internal key, or null. */
     byte @Nullable [] record(byte[] key);
 
-    /** A cursor before the first internal key at or after {@code from}. */
-    StoreCursor cursor(byte[] from);
+    /** A cursor over the internal keys from one up to, and without, another. A near end saves skipping the deleted keys after it. */
+    StoreCursor cursor(byte[] from, byte @Nullable [] end);
+
+    /** A cursor from an internal key to the end of its kind. */
+    default StoreCursor cursor(byte[] from) {
+        return cursor(from, new byte[] {(byte) (from[0] + 1)});
+    }
 }

@@ -1,8 +1,8 @@
 package io.ringkv.server.engine;
 
+import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.server.shard.Position;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +21,7 @@ public record SnapshotFile(Path path, Position position, long sizeBytes) {
     /** Deletes a file that is no longer needed. If that fails, the file is deleted when the replica is next opened. */
     void discard() {
         try {
-            Files.deleteIfExists(path);
+            SnapshotParts.delete(path);
         } catch (IOException e) {
             LOG.warn("event=snapshot-left file={} reason=\"{}\"", path, e.getMessage());
         }

@@ -13,11 +13,8 @@ import org.slf4j.LoggerFactory;
 public final class SnapshotPermit {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotPermit.class);
 
-    /**
-     * Space needed for a rebuild, as a multiple of the state size: the snapshot, the store with its overhead, and
-     * concurrent writes.
-     */
-    private static final int ROOM_FOR_REBUILD = 4;
+    /** Space needed for a merge, as a multiple of its records: the file with its overhead, and concurrent writes. */
+    private static final double ROOM_FOR_MERGE = 1.5;
 
     /** The disk has too little free space for a snapshot or a new store. */
     public static final class NoSpaceException extends IOException {
@@ -84,24 +81,13 @@ public final class SnapshotPermit {
         return room;
     }
 
-    /**
-     * Whether there is enough disk space to build a new store in addition to the snapshot.
-     *
-     * @param bytes size of the state
-     */
-    boolean allowsRebuild(long bytes) {
-        return !space.isReadOnly() && hasRoomForRebuild(bytes);
-    }
-
-    /** The same for a compaction, which must also work on a read-only server. */
-    boolean hasRoomForRebuild(long bytes) {
-        return space.totalBytes() == 0 || space.freeBytes() - ROOM_FOR_REBUILD * bytes >= reserveBytes;
-    }
-
-    /** Says why {@link #hasRoomForRebuild} is false. */
-    NoSpaceException noRoomForRebuild(long bytes) {
-        return new NoSpaceException("Rebuilding the store needs " + (ROOM_FOR_REBUILD * bytes + reserveBytes)
-                + " free bytes on the disk, which has " + space.freeBytes());
+    /** Refuses a merge into a table with this many bytes of records unless the disk has room for it. */
+    void requireRoomForMerge(long bytes) throws NoSpaceException {
+        long needed = (long) (ROOM_FOR_MERGE * bytes) + reserveBytes;
+        if (space.totalBytes() > 0 && space.freeBytes() < needed) {
+            throw new NoSpaceException("Merging the store's tables needs " + needed
+                    + " free bytes on the disk, which has " + space.freeBytes());
+        }
     }
 
     /** Releases the permit. */

@@ -121,16 +121,14 @@ final class StateReader implements ShardReader {
         ShardMeta meta = view.meta();
         // Until the purge has ended, the parent of a split also has its child's keys.
         TokenRange owned = meta != null && view.counts().summary().control().hasSplit() ? meta.range() : null;
-        StoreCursor cursor = view.cursor(start);
+        StoreCursor cursor = view.cursor(start, end);
         List<StoredRecord> records = new ArrayList<>();
         long bytes = 0;
         long read = 0;
         byte[] next = null;
         while (cursor.next()) {
             byte[] internalKey = cursor.key();
-            if (Arrays.compareUnsigned(internalKey, end) >= 0) {
-                break;
-            }
+
             byte[] key = InternalKey.userKey(internalKey);
             boolean isFull = records.size() >= range.limit() || bytes >= range.byteLimit() || read >= MAX_BYTES_READ;
             if (isFull && read > 0) {
@@ -235,11 +233,11 @@ final class StateReader implements ShardReader {
         }
 
         @Override
-        public StoreCursor cursor(byte[] from) {
+        public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
             if (heapOnly) {
                 throw new NotOnHeapException();
             }
-            return state.cursor(from);
+            return state.cursor(from, end);
         }
     }
 

@@ -10,8 +10,12 @@ import io.ringkv.server.shard.ShardSummary;
 import io.ringkv.server.shard.TableUsage;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.buffer.MergedCursor;
+import io.ringkv.server.storage.table.LayeredStore;
+import io.ringkv.server.storage.table.Layers;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +26,16 @@ import org.jspecify.annotations.Nullable;
  * so a read of more than one key must check that the view is still the newest (see {@link VisibleState}); a read of one
  * key need not.
  *
- * @param layers all records but the pending ones
+ * @param store all records but the pending ones
+ * @param layers those of the store, in the view of a reader that has acquired them; otherwise null
  * @param pending changes of the newest entry while they are being moved
  * @param position last applied entry
  * @param meta the shard's meta, null before its first entry
  * @param counts sizes
  */
 record StateView(
-        Layers layers,
+        LayeredStore store,
+        @Nullable Layers layers,
         ChangeSet pending,
         Position position,
         @Nullable ShardMeta meta,
@@ -73,7 +79,7 @@ record StateView(
     byte @Nullable [] record(byte[] key) {
         byte[] found = pending.get(key);
         if (found == null) {
-            return layers.get(key);
+            return Objects.requireNonNull(layers).get(key);
         }
         return ChangeSet.isTombstone(found) ? null : found;
     }
@@ -81,12 +87,14 @@ record StateView(
     /** The record or tombstone of an internal key; null if only the store knows. */
     byte @Nullable [] onHeap(byte[] key) {
         byte[] found = pending.get(key);
-        return found != null ? found : layers.onHeap(key);
+        return found != null ? found : Objects.requireNonNull(layers).onHeap(key);
     }
 
-    /** A cursor before the first key at or after {@code from}. */
-    StoreCursor cursor(byte[] from) {
-        return MergedCursor.of(new PendingCursor(pending.map().tailMap(from, true)), layers.cursor(from));
+    /** See {@link Layers#cursor}. */
+    StoreCursor cursor(byte[] from, byte @Nullable [] end) {
+        List<StoreCursor> cursors = Objects.requireNonNull(layers).cursors(from);
+        cursors.add(0, new PendingCursor(pending.map().tailMap(from, true)));
+        return new MergedCursor(cursors, end, false);
     }
 
     private static final class PendingCursor implements StoreCursor {
@@ -119,12 +127,12 @@ record StateView(
 
     /** The same state with its pending changes moved down. */
     StateView settled() {
-        return new StateView(layers, ChangeSet.EMPTY, position, meta, counts);
+        return new StateView(store, layers, ChangeSet.EMPTY, position, meta, counts);
     }
 
-    /** The same position and counts on other layers. */
+    /** The same state for a reader. */
     StateView with(Layers other) {
-        return new StateView(other, pending, position, meta, counts);
+        return new StateView(store, other, pending, position, meta, counts);
     }
 
     /** Digest of the whole state. */

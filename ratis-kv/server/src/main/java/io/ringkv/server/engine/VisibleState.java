@@ -1,6 +1,7 @@
 package io.ringkv.server.engine;
 
 import io.ringkv.server.shard.Position;
+import io.ringkv.server.storage.table.Layers;
 import java.util.concurrent.locks.StampedLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -82,9 +83,8 @@ final class VisibleState {
         closed = true;
     }
 
-    /** Makes another state visible and accepts reads again. */
-    void reopen(StateView other) {
-        replace(other);
+    /** Accepts reads again. */
+    void reopen() {
         closed = false;
     }
 
@@ -107,24 +107,18 @@ final class VisibleState {
     }
 
     /**
-     * Reads one key, or anything that a single view answers. The read is repeated if the layers were exchanged
-     * meanwhile: a write may then have moved its key from a layer that the read saw to one that it did not.
+     * Reads one key, or anything that a single view answers.
      *
-     * @param read without effects: it may be run again
      * @throws EngineClosedException if reads are refused
      */
-    @SuppressWarnings("ReferenceEquality") // Layers are compared by identity.
     <T> T readOne(Function<StateView, T> read) {
-        while (true) {
-            StateView acquired = acquire();
-            try {
-                T result = read.apply(acquired);
-                if (newest().layers() == acquired.layers()) {
-                    return result;
-                }
-            } finally {
-                acquired.layers().store().release();
+        StateView newest = view();
+        // The layers are acquired after the view, so they have all entries before the pending one.
+        try (Layers layers = newest == null ? null : newest.store().tryAcquire()) {
+            if (newest == null || layers == null) {
+                throw new EngineClosedException("REPLICA_FAILED: The replica is closed, paused or has failed.");
             }
+            return read.apply(newest.with(layers));
         }
     }
 
@@ -157,20 +151,5 @@ final class VisibleState {
         long stamp = lock.tryOptimisticRead();
         T result = this.<@Nullable T>readOne(read);
         return lock.validate(stamp) ? result : null;
-    }
-
-    private StateView acquire() {
-        while (true) {
-            StateView newest = view();
-            if (newest == null) {
-                throw new EngineClosedException("REPLICA_FAILED: The replica is closed, paused or has failed.");
-            }
-            // If the store is being retired, a newer view has been or is about to be published, or reads are being
-            // closed.
-            if (newest.layers().store().acquire()) {
-                return newest;
-            }
-            Thread.onSpinWait();
-        }
     }
 }

@@ -1,36 +1,27 @@
 package io.ringkv.server.engine;
 
-import io.ringkv.server.storage.buffer.WriteBuffer;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Comparator;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 
 /**
- * The heap that the write buffers of all replicas of one server may use together.
- *
- * <p>Buffers may grow until three quarters are in use; after that, writes that need more memory go straight to the
- * store. The rest is kept for the overlay of the one replica that is writing a snapshot, which can exceed the budget by
- * at most one log entry.
- *
- * <p>So that memory does not stay with keys that are no longer written, the oldest buffer is flushed whenever the
- * refused writes add up to a multiple of its size. Flushing at once would gain nothing for a data set that is much
- * larger than the budget, and would make every write pay for both the buffer and the store.
- *
- * <p>Thread-safe.
+ * The heap that the write buffers of all replicas of one server may use together. From two thirds on, a background task flushes the
+ * largest buffers. Beyond the budget, a replica does that itself before it applies an entry, so each exceeds it by at most one entry.
+ * Thread-safe.
  */
 public final class WriteBufferBudget {
-
-    private static final int BUDGET_PER_OVERLAY = 4;
-    private static final int REFUSED_PER_FLUSHED = 2;
+    /** Bounds the time to grow the hash table of a buffer, and to flush it on closing. */
+    private static final long REPLICA_BYTES_MAX = 512L << 20;
 
     private final long limitBytes;
     private final AtomicLong usedBytes = new AtomicLong();
-
-    /** The buffers that hold memory, oldest first, and how to have each flushed. */
-    private final Map<WriteBuffer, Runnable> flushers = new LinkedHashMap<>();
-
-    private long refusedBytes;
+    private final Set<StoreUpkeep> stores = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean isFlushing = new AtomicBoolean();
 
     /** Creates a budget of this many bytes, 1 or more. */
     public WriteBufferBudget(long limitBytes) {
@@ -50,47 +41,46 @@ public final class WriteBufferBudget {
         return usedBytes.get();
     }
 
-    /** Reserves memory for a buffer, if there is room. */
-    boolean tryReserve(long bytes) {
-        long limit = limitBytes - limitBytes / BUDGET_PER_OVERLAY;
-        for (long used = usedBytes.get(); bytes <= limit - used; used = usedBytes.get()) {
-            if (usedBytes.compareAndSet(used, used + bytes)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    /** Reserves memory for an overlay, whether or not there is room. */
-    void reserve(long bytes) {
+    void add(long bytes) {
         usedBytes.addAndGet(bytes);
     }
 
-    /**
-     * Makes a buffer a candidate for flushing.
-     *
-     * @param flusher run at most once, by the thread that applies another replica's entry; must not block
-     */
-    synchronized void register(WriteBuffer buffer, Runnable flusher) {
-        flushers.put(buffer, flusher);
+    void register(StoreUpkeep store) {
+        stores.add(store);
     }
 
-    /** Takes back the memory of a buffer or overlay that is no longer used. */
-    synchronized void release(WriteBuffer buffer) {
-        flushers.remove(buffer);
-        usedBytes.addAndGet(-buffer.bytes());
+    void unregister(StoreUpkeep store) {
+        stores.remove(store);
     }
 
-    /** Counts writes that found no room, and has the oldest buffer flushed when that is due. */
-    synchronized void noteRefused(long bytes) {
-        if (flushers.isEmpty()) {
-            return;
+    /** Whether a replica must call {@link #makeRoom} before it writes. */
+    boolean isFull(StoreUpkeep writer) {
+        return usedBytes() > limitBytes || writer.bufferedBytes() > REPLICA_BYTES_MAX;
+    }
+
+    /** Flushes on this thread, or waits for the flush that is running. A replica that cannot flush fails, which frees its buffers. */
+    void makeRoom(StoreUpkeep writer) {
+        while (isFull(writer) && !writer.isClosed()) {
+            largest().ifPresent(store -> store.freeBuffers(() -> isFull(writer), true));
         }
-        refusedBytes += bytes;
-        WriteBuffer oldest = flushers.keySet().iterator().next();
-        if (refusedBytes >= REFUSED_PER_FLUSHED * oldest.bytes()) {
-            refusedBytes = 0;
-            Objects.requireNonNull(flushers.remove(oldest)).run();
+    }
+
+    /** Starts the background task if it is due. */
+    void flushEarly(StoreUpkeep writer, Executor background) {
+        BooleanSupplier isDue =
+                () -> usedBytes() > limitBytes - limitBytes / 3 || writer.bufferedBytes() > REPLICA_BYTES_MAX / 2;
+        if (isDue.getAsBoolean() && isFlushing.compareAndSet(false, true)) {
+            background.execute(() -> {
+                try {
+                    largest().ifPresent(store -> store.freeBuffers(isDue, false));
+                } finally {
+                    isFlushing.set(false);
+                }
+            });
         }
+    }
+
+    private Optional<StoreUpkeep> largest() {
+        return stores.stream().max(Comparator.comparingLong(StoreUpkeep::bufferedBytes));
     }
 }

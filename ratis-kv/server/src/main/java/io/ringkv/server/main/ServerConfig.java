@@ -17,6 +17,7 @@ import io.ringkv.server.agent.AgentSettings;
 import io.ringkv.server.barrier.BarrierSettings;
 import io.ringkv.server.batch.BatchLimits;
 import io.ringkv.server.disk.DiskWatermarks;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.frontend.FrontendSettings;
 import io.ringkv.server.memory.MemoryBudget;
 import io.ringkv.server.probe.ProbeSettings;
@@ -47,6 +48,7 @@ import java.util.function.Supplier;
  * @param barrier limits of the read barrier
  * @param probes settings for probing other servers
  * @param snapshots when replicas take snapshots
+ * @param engine how they take them
  * @param snapshotBytesPerSecond maximum total rate at which this server sends snapshots
  * @param freshnessMillis how often each replica's staleness bound is refreshed
  * @param disk disk usage at which writes that add data are rejected
@@ -75,6 +77,7 @@ public record ServerConfig(
         BarrierSettings barrier,
         ProbeSettings probes,
         SnapshotSchedule snapshots,
+        EngineSettings engine,
         long snapshotBytesPerSecond,
         int freshnessMillis,
         DiskWatermarks disk,
@@ -187,6 +190,9 @@ public record ServerConfig(
                         config.get(ServerSettings.SNAPSHOT_ENTRIES),
                         config.get(ServerSettings.SNAPSHOT_LOG_BYTES).bytes(),
                         config.get(ServerSettings.SNAPSHOT_AGE).toMillis()),
+                new EngineSettings(
+                        config.get(ServerSettings.SNAPSHOT_COPY_MAX).bytes(),
+                        EngineSettings.DEFAULTS.closeTimeoutMillis()),
                 config.get(ServerSettings.SNAPSHOT_TRANSFER_RATE).bytes(),
                 (int) config.get(ServerSettings.FRESHNESS).toMillis(),
                 DiskWatermarks.of(

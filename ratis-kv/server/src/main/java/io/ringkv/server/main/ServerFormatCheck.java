@@ -6,11 +6,11 @@ import io.ringkv.server.agent.ShardMapFile;
 import io.ringkv.server.identity.ServerIdentityFormat;
 import io.ringkv.server.log.EntryFormatException;
 import io.ringkv.server.log.LogEntry;
+import io.ringkv.server.raft.OpenedReplica;
 import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.replica.ledger.ReplicaLedger;
-import io.ringkv.server.storage.CleanMarker;
 import io.ringkv.server.storage.snapshot.SnapshotVersion;
-import java.nio.file.Files;
+import io.ringkv.server.storage.table.TableFiles;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +29,8 @@ public final class ServerFormatCheck {
         check.file(check.directory().resolve("shard-map"), ShardMapFile::newerPart);
         for (GroupId group : check.groups(paths.raft(), SnapshotVersion::newerPart, ServerFormatCheck::newerEntry)) {
             check.file(
-                    paths.store(group).resolve("engine/clean"),
-                    file -> CleanMarker.newerPart(Files.readAllBytes(file)));
+                    TableFiles.manifestIn(OpenedReplica.engineDirectory(paths.store(group))),
+                    SnapshotVersion::newerPart);
         }
     }
 

@@ -61,7 +61,6 @@ import io.ringkv.server.batch.ShardBatchers;
 import io.ringkv.server.compaction.Compactor;
 import io.ringkv.server.compaction.MaintenanceService;
 import io.ringkv.server.disk.DiskWatch;
-import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotPermit;
@@ -302,15 +301,14 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     private RatisReplicaHost startReplicas(ServerIdentity identity, int raftPort) {
-        ThreadPoolExecutor background = Threads.pool(1, "snapshot");
+        ThreadPoolExecutor background = Threads.pool(3, "store");
         closing.add(() -> Threads.end(background));
         ShardEngines engines = parts.engines(new ReplicaEngines.Services(
                 new MapDbStoreProvider(MapDbOptions.DEFAULTS),
                 background,
                 new SnapshotPermit(disk, MapDbOptions.DEFAULTS.reserveBytes()),
                 writeBuffers,
-                EngineSettings.DEFAULTS,
-                config.bootIds().bootId(),
+                config.engine(),
                 readCache));
         return closing.add(RatisReplicaHost.start(
                 new ReplicaHostConfig(

@@ -10,6 +10,7 @@ import io.ringkv.process.config.SettingTypes;
 import io.ringkv.process.config.Settings;
 import io.ringkv.process.tls.TlsConfig;
 import io.ringkv.raft.RatisSettings;
+import io.ringkv.server.engine.EngineSettings;
 import io.ringkv.server.probe.ProbeSettings;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -239,6 +240,12 @@ public final class ServerSettings {
                             + " quarter longer, and a replica whose state is much larger than those entries waits longer in"
                             + " proportion.")
             .withEffects("mostly idle replicas write snapshots constantly", "mostly idle replicas keep old logs");
+    static final Setting<ByteSize> SNAPSHOT_COPY_MAX = Setting.of(
+                    "snapshot.copy-max",
+                    SettingTypes.size(new ByteSize(0), new ByteSize(1L << 40)),
+                    new ByteSize(EngineSettings.DEFAULTS.copyBytesMax()),
+                    "Up to this size of a shard, its snapshots are copies, from which a server can rebuild a damaged store by itself. The snapshots of a larger shard share the files of the store, unless the shard has only one replica.")
+            .withEffects("damage is repaired over the network", "snapshots take more disk space and bandwidth");
     static final Setting<ByteSize> SNAPSHOT_TRANSFER_RATE = Setting.of(
                     "snapshot.transfer-rate",
                     SettingTypes.size(ByteSize.ofMebibytes(1), ByteSize.ofMebibytes(1 << 14)),
@@ -340,6 +347,7 @@ public final class ServerSettings {
             SNAPSHOT_ENTRIES,
             SNAPSHOT_LOG_BYTES,
             SNAPSHOT_AGE,
+            SNAPSHOT_COPY_MAX,
             SNAPSHOT_TRANSFER_RATE,
             DISK_READ_ONLY,
             DISK_ENOUGH_FREE,

@@ -3,6 +3,7 @@ package io.ringkv.server.query;
 import com.google.protobuf.ByteString;
 import io.ringkv.common.limit.Limits;
 import io.ringkv.common.ring.KeyHash;
+import io.ringkv.common.wire.ExpiryTime;
 import io.ringkv.common.wire.ShardMapMessages;
 import io.ringkv.common.wire.TxnMessages;
 import io.ringkv.rpc.LeasesOp;
@@ -45,7 +46,7 @@ public final class ExpiryQueries {
      * The start of the index by deadline.
      *
      * @param due internal keys whose deadline has passed
-     * @param firstDeadline the first deadline that was found; {@link Long#MAX_VALUE} if there is none
+     * @param firstDeadline the first that has passed; {@link Long#MAX_VALUE} if there is none
      */
     public record Deadlines(List<ByteString> due, long firstDeadline) {}
 
@@ -57,16 +58,21 @@ public final class ExpiryQueries {
     public static Deadlines deadlines(ShardView view, long from, long now) {
         FoundKeys due = new FoundKeys(view);
         long first = Long.MAX_VALUE;
-        StoreCursor cursor = view.cursor(ExpiryIndex.byDeadline(from, NO_KEY));
+        StoreCursor cursor = view.cursor(ExpiryIndex.byDeadline(from, NO_KEY), ExpiryIndex.byDeadline(now, NO_KEY));
         for (int step = 0; step < STEPS_MAX && due.hasRoom() && cursor.next(); step++) {
             long deadline = ExpiryIndex.deadlineOf(cursor.key());
             first = Math.min(first, deadline);
-            if (deadline >= now) {
-                break;
-            }
+
             due.addIfOwned(cursor.key());
         }
         return new Deadlines(due.keys, first);
+    }
+
+    /** The first deadline in shard time from this one on; {@link Long#MAX_VALUE} if there is none. */
+    public static long nextDeadline(ShardView view, long from) {
+        StoreCursor cursor = view.cursor(
+                ExpiryIndex.byDeadline(from, NO_KEY), ExpiryIndex.byDeadline(ExpiryTime.ofWallClock(0), NO_KEY));
+        return cursor.next() ? ExpiryIndex.deadlineOf(cursor.key()) : Long.MAX_VALUE;
     }
 
     /** Up to 1000 entries of the index by lease, after the given entry or, if that is empty, from the first. */
@@ -91,10 +97,9 @@ public final class ExpiryQueries {
         for (Iterator<ByteString> rest = leases.iterator(); rest.hasNext() && found.hasRoom(); ) {
             ByteString lease = rest.next();
             int from = found.keys.size();
-            StoreCursor cursor = view.cursor(ExpiryIndex.byLease(lease, NO_KEY));
-            while (found.hasRoom()
-                    && cursor.next()
-                    && ExpiryIndex.leaseOf(cursor.key()).equals(lease)) {
+            StoreCursor cursor =
+                    view.cursor(ExpiryIndex.byLease(lease, NO_KEY), ExpiryIndex.byLease(lease, InternalKey.dataEnd()));
+            while (found.hasRoom() && cursor.next()) {
                 found.addIfOwned(cursor.key());
             }
             byLease.put(lease, List.copyOf(found.keys.subList(from, found.keys.size())));

@@ -149,7 +149,7 @@ public final class HistoryQueries {
             page.addChanges(put(key, current));
             bytes += current.length;
         }
-        StoreCursor cursor = view.cursor(HistoryKeys.version(key, before - 1));
+        StoreCursor cursor = view.cursor(HistoryKeys.version(key, before - 1), HistoryKeys.version(key, 0));
         while (cursor.next() && Arrays.equals(HistoryKeys.userKeyOf(cursor.key()), key)) {
             OldVersion old = OldVersion.parse(cursor.record());
             if (old.replacedAt() <= floor) {

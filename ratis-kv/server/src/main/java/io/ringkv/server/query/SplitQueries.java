@@ -30,7 +30,7 @@ public final class SplitQueries {
     /** Reads a slice of one kind from a key on, and keeps what the selection returns for each record. */
     public static Slice slice(ShardView view, byte[] from, BiFunction<byte[], byte[], byte @Nullable []> selection) {
         List<Map.Entry<byte[], byte[]>> records = new ArrayList<>();
-        StoreCursor cursor = view.cursor(from);
+        StoreCursor cursor = view.cursor(from, null);
         long bytes = 0;
         for (int step = 0; cursor.next(); step++) {
             byte[] key = cursor.key();

@@ -12,6 +12,7 @@ import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.SnapshotFile;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -27,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * A replica restored from disk before Ratis opens its group: an engine at a position from which the log can be
  * replayed.
  *
- * <p>The engine's store is reused only if it was closed cleanly at a position that the log or a snapshot holds exactly.
+ * <p>The engine's store is reused only if its manifest is at a position that the log or a snapshot holds exactly.
  * Otherwise the latest valid snapshot is loaded, and Ratis replays the log from there (Ratis: {@code ServerState}, the
  * updater begins after {@code getLatestSnapshot}).
  *
@@ -49,6 +50,11 @@ public final class OpenedReplica {
         /** Where the engine writes its snapshots before they are handed to Ratis. */
         Path outbox() {
             return store.resolve("snapshots");
+        }
+
+        /** Exists if the store may hold entries that were never committed; see {@link ReplicaRecovery}. */
+        Path recoveryMarker() {
+            return store.resolve("uncommitted");
         }
 
         /** Where the engine keeps its store. */
@@ -89,6 +95,10 @@ public final class OpenedReplica {
         DurableFiles.createDirectories(place.outbox());
         DurableFiles.createDirectories(place.engineDirectory());
         boolean hasSnapshots = !snapshots.newestFirst().isEmpty();
+        if (Files.exists(place.recoveryMarker())) {
+            DurableFiles.delete(TableFiles.manifestIn(place.engineDirectory()));
+            DurableFiles.delete(place.recoveryMarker());
+        }
         ShardEngine engine = openEngine(place, engines, snapshots);
         try {
             long snapshotIndex = restoreState(place, engines, engine, snapshots, last);

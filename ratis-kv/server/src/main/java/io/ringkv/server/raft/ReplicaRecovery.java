@@ -1,5 +1,6 @@
 package io.ringkv.server.raft;
 
+import io.ringkv.common.file.DurableFiles;
 import io.ringkv.raft.LogPosition;
 import io.ringkv.server.engine.EngineFailedException;
 import io.ringkv.server.engine.ShardEngine;
@@ -51,6 +52,7 @@ public final class ReplicaRecovery {
         OpenedReplica opened = OpenedReplica.open(former, engines);
         ShardEngine engine = opened.engine();
         try {
+            DurableFiles.replace(former.recoveryMarker(), new byte[0]);
             former.log()
                     .log()
                     .replay(engine.applied().index(), (position, proposed) -> apply(engine, position, proposed));
@@ -61,6 +63,7 @@ public final class ReplicaRecovery {
             Position last = engine.applied();
             Position marked = new Position(last.term(), last.index() + 1);
             engine.apply(marked, mark.apply(meta));
+            engine.copyNextSnapshot();
             SnapshotFile written = awaitSnapshot(engine, opened.outbox());
             if (!written.position().equals(marked)) {
                 throw new IOException("the snapshot holds " + written.position() + ", not " + marked);
@@ -69,6 +72,7 @@ public final class ReplicaRecovery {
         } catch (EngineFailedException e) {
             throw new IOException("the replica cannot apply its log: " + e.getMessage(), e);
         } finally {
+            engine.pause();
             engine.close();
         }
     }

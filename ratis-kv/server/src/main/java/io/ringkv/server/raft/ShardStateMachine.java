@@ -37,6 +37,9 @@ public final class ShardStateMachine extends LogStateMachine {
         /** Called before an entry of this feature level is applied or such a snapshot accepted. May block on the disk. */
         void requireLevel(int level);
 
+        /** Whether the shard has no other replica. */
+        boolean isOnlyVoter();
+
         /** This replica has failed and serves no more. */
         void failed(String reason);
 
@@ -110,6 +113,10 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected @Nullable FinishedSnapshot pollSnapshot() throws IOException, EngineFailedException {
+        if (events.isOnlyVoter()) {
+            // No other replica could repair a table that the store and its snapshots share.
+            engine().copyNextSnapshot();
+        }
         SnapshotFile finished = engine().pollSnapshot(opened.outbox());
         return finished == null
                 ? null
@@ -128,7 +135,13 @@ public final class ShardStateMachine extends LogStateMachine {
     @Override
     protected void checkSnapshot(SnapshotDirectory.Snapshot snapshot) throws IOException {
         events.requireLevel(SnapshotVersion.levelOf(snapshot.file()));
-        opened.verify(snapshot);
+        try {
+            opened.verify(snapshot);
+        } catch (IOException e) {
+            // The store may share the damaged table, and linking it again would not notice.
+            engine().copyNextSnapshot();
+            throw e;
+        }
     }
 
     @Override

@@ -163,7 +163,7 @@ public final class RatisReplicaHost implements ReplicaHost {
         actions.put(Instruction.ActionCase.COPY_HALF, copies);
         actions.put(
                 Instruction.ActionCase.CREATE_CHILD,
-                new CreateChildAction(self, paths, replicas, newReplicas, copies, config.engines(), steps));
+                new CreateChildAction(self, paths, replicas, newReplicas, copies, steps));
         return actions;
     }
 

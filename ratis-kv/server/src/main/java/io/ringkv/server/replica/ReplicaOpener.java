@@ -364,6 +364,12 @@ public final class ReplicaOpener {
         }
 
         @Override
+        public boolean isOnlyVoter() {
+            RaftDivision division = replica.raftDivision();
+            return division == null || division.state().voters().size() == 1;
+        }
+
+        @Override
         public void leaderReady(long term) {
             replica.beginLeading();
             owner.leaderReady(replica);

@@ -3,7 +3,6 @@ package io.ringkv.server.split;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.common.ring.TokenRange;
 import io.ringkv.server.engine.ShardEngine;
-import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.engine.ShardReader;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.proto.ControlRecord;
@@ -43,7 +42,7 @@ public final class ChildCopy {
      */
     public record Parent(ShardReader reader, UnaryOperator<@Nullable ChangedKeys> tracker) {}
 
-    /** Where a copy goes. Neither file may exist. */
+    /** Where a copy goes. Neither the store's directory nor the snapshot may exist. */
     public record Target(StoreProvider stores, Path store, Path snapshot) {}
 
     private final Parent parent;
@@ -111,7 +110,7 @@ public final class ChildCopy {
      *
      * @return the number of keys that the copy was behind; -1 if it has become unusable
      */
-    public int catchUp() {
+    public int catchUp() throws IOException {
         if (!takeChanges()) {
             return -1;
         }
@@ -150,13 +149,13 @@ public final class ChildCopy {
     /**
      * Completes the copy from the handover, and makes the snapshot durable.
      *
-     * @return null if the copy is unusable, or if the handover no longer stands, so that a purge may have overtaken the copy
+     * @return false if the copy is unusable, or if the handover no longer stands, so that a purge may have overtaken the copy
      */
-    public ShardEngines.@Nullable Prebuilt finish(ChildState child, long replicaEpoch) throws IOException {
+    public boolean finish(ChildState child, long replicaEpoch) throws IOException {
         boolean hasSurplusHistory =
                 !child.hasHistory() && files.state().internalCounts().historyBytes() > 0;
         if (!half.equals(child.range()) || hasSurplusHistory || !takeChanges()) {
-            return null;
+            return false;
         }
         stopTracking();
         for (byte[] key : pending) {
@@ -176,9 +175,11 @@ public final class ChildCopy {
             SessionCodec.decode(new ByteReader(sessions.record()), files.state().sessions());
         }
         ShardMeta meta = child.meta(replicaEpoch);
-        return Objects.equals(child.split(), handover(parent.reader(), meta.shard()))
-                ? files.finish(meta, POSITION)
-                : null;
+        if (!Objects.equals(child.split(), handover(parent.reader(), meta.shard()))) {
+            return false;
+        }
+        files.finish(meta, POSITION);
+        return true;
     }
 
     private void stopTracking() {
@@ -191,6 +192,6 @@ public final class ChildCopy {
     /** Closes the files of a copy that was not finished. The caller deletes them. */
     public void discard() throws IOException {
         stopTracking();
-        files.discard();
+        files.close();
     }
 }

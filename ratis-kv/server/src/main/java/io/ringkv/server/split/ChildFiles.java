@@ -1,18 +1,19 @@
 package io.ringkv.server.split;
 
 import io.ringkv.common.ring.TokenRange;
-import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Position;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.split.ChangedKeys;
-import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreProvider;
-import io.ringkv.server.storage.snapshot.SnapshotContents;
-import io.ringkv.server.storage.snapshot.SnapshotHeader;
 import io.ringkv.server.storage.snapshot.TwoStepSnapshotWriter;
+import io.ringkv.server.storage.table.Checkpoint;
+import io.ringkv.server.storage.table.LayeredStore;
+import io.ringkv.server.storage.table.Table;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -22,32 +23,30 @@ import org.jspecify.annotations.Nullable;
 
 /** The store and the first snapshot of a child while they are built. Both always hold the same records. Not thread-safe. */
 final class ChildFiles {
-    private final Path storeFile;
+    /** Changes beyond this go to a further table. */
+    private static final long BUFFER_BYTES_MAX = 8L << 20;
+
     private final TwoStepSnapshotWriter snapshot;
     private final ShardState state = new ShardState();
-    private final ShardStore store;
+    private final LayeredStore store;
 
     /** The keys whose records differ from those in the snapshot's base. */
     private final ChangedKeys changed = new ChangedKeys(TokenRange.fullCircle());
 
     /** Creates both files with these records. */
-    ChildFiles(StoreProvider stores, Path storeFile, Path snapshotFile, StoreCursor records) throws IOException {
-        this.storeFile = storeFile;
+    ChildFiles(StoreProvider stores, Path directory, Path snapshotFile, StoreCursor records) throws IOException {
+        this.store = new LayeredStore(new TableFiles(directory, stores, ReadCache.OFF), bytes -> {}, Runnable::run);
         this.snapshot = new TwoStepSnapshotWriter(snapshotFile);
-        StoreProvider.Loader loader = null;
-        try {
-            loader = stores.load(storeFile);
+        try (Table.Writer loader = store.newOldest()) {
             while (records.next()) {
                 state.countRecord(records.key(), null, records.record());
                 loader.add(records.key(), records.record());
                 snapshot.add(records.key(), records.record());
             }
             snapshot.endBase();
-            this.store = loader.finish();
+            store.addOldest(loader);
         } catch (IOException | RuntimeException | Error e) {
-            if (loader != null) {
-                loader.abort();
-            }
+
             snapshot.close();
             throw e;
         }
@@ -63,39 +62,32 @@ final class ChildFiles {
     }
 
     /** Sets a record, or removes it if it is null. */
-    void set(byte[] key, byte @Nullable [] record) {
+    void set(byte[] key, byte @Nullable [] record) throws IOException {
         byte[] old = store.get(key);
         if (Arrays.equals(old, record)) {
             return;
         }
         state.countRecord(key, old, record);
         changed.add(key);
-        if (record == null) {
-            store.remove(key);
-        } else {
-            store.put(key, record);
+        store.put(key, record == null ? ChangeSet.tombstone() : record);
+        if (store.bufferedBytes() > BUFFER_BYTES_MAX) {
+            store.freeze();
+            store.flush(null, false);
         }
     }
 
-    /** Completes the snapshot, durably, and hands over the store. */
-    ShardEngines.Prebuilt finish(ShardMeta meta, Position position) throws IOException {
+    /** Completes the snapshot and the store's manifest, durably, so that the child opens without loading the snapshot. */
+    void finish(ShardMeta meta, Position position) throws IOException {
         state.setMeta(meta);
-        snapshot.finish(
-                new SnapshotContents(
-                        SnapshotHeader.of(meta, position),
-                        meta,
-                        state.sessions().freeze(),
-                        new byte[0],
-                        state.keys(),
-                        state.dataBytes(),
-                        state.digest()),
-                new Changes());
-        snapshot.close();
-        return new ShardEngines.Prebuilt(storeFile, store, position, state);
+        Checkpoint checkpoint = Checkpoint.of(state, position, new byte[0]);
+        snapshot.finish(checkpoint.contents(), new Changes());
+        store.freeze();
+        store.flush(checkpoint, false);
+        close();
     }
 
-    void discard() throws IOException {
-        store.discard();
+    void close() throws IOException {
+        store.close();
         snapshot.close();
     }
 

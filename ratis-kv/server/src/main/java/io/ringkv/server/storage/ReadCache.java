@@ -7,9 +7,9 @@ import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write-through cache in front of all stores of a server. Only reads add records to it. Thread-safe.
+ * The cache in front of all stores of a server. Only reads add records to it. Thread-safe.
  *
- * <p>Invariant: once a write has returned, the cache has the new record or none. The records of a discarded store are
+ * <p>A store never changes, so no record can be outdated. The records of a discarded store are
  * unreachable, and are evicted like any others.
  */
 public final class ReadCache {
@@ -28,7 +28,7 @@ public final class ReadCache {
         this.records = new SetAssociativeCache<>(sets, ways, isOn ? maxBytes : 0, record -> record.length);
     }
 
-    /** Puts the cache in front of a store, which from now on must be written only through the result. */
+    /** Puts the cache in front of a store. */
     public CachedStore inFrontOf(ShardStore store) {
         return new CachedStore(store, stores.incrementAndGet());
     }
@@ -48,7 +48,7 @@ public final class ReadCache {
         return records.bytes();
     }
 
-    /** Reads and writes single records of one store, under the contract of {@link ShardStore}. */
+    /** Reads single records of one store, under the contract of {@link ShardStore}. */
     public final class CachedStore {
         private final ShardStore store;
         private final long id;
@@ -84,28 +84,12 @@ public final class ReadCache {
             }
         }
 
-        public void put(byte[] key, byte[] record) {
-            store.put(key, record);
-            written(key, record);
-        }
-
-        public void remove(byte[] key) {
-            store.remove(key);
-            written(key, null);
-        }
-
         private byte @Nullable [] lookUp(CacheKey slot) {
             byte[] record = records.get(slot);
             if (record != null) {
                 hits.increment();
             }
             return record;
-        }
-
-        private void written(byte[] key, byte @Nullable [] record) {
-            if (isOn) {
-                records.write(new CacheKey(id, key), cached -> cached == null ? null : record);
-            }
         }
     }
 }

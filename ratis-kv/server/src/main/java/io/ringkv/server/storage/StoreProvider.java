@@ -5,29 +5,24 @@ import java.nio.file.Path;
 
 /** Creates stores of one kind. Thread-safe. */
 public interface StoreProvider {
-    /** Whether a store that was closed cleanly can be opened again. */
-    boolean keepsContents();
-
-    /** An empty store in a new file. */
-    ShardStore create(Path file) throws IOException;
 
     /**
-     * Reopens a cleanly closed store.
+     * Opens a finished store, and never changes its file.
      *
-     * @throws IOException if the file is not one, or is damaged
+     * @throws StoreException if the file is not one, or is damaged
      */
     ShardStore open(Path file) throws IOException;
 
-    /** Fills a new file with records that come in order, much faster than one by one. */
+    /** Fills a new file with records that come in order. */
     Loader load(Path file) throws IOException;
 
     /** Takes the records of a new store. Not thread-safe. */
     interface Loader {
         /** Adds a record; keys must ascend strictly. */
-        void add(byte[] key, byte[] record);
+        void add(byte[] key, byte[] record) throws IOException;
 
-        /** The filled store. */
-        ShardStore finish();
+        /** Makes the file durable, with a summary of its records, and opens it. */
+        ShardStore finish(byte[] summary) throws IOException;
 
         /** Aborts loading and deletes what was written. Never throws. */
         void abort();

@@ -56,6 +56,7 @@ final class ExpiryUpkeep {
     private long earliestDeadline;
     private long earliestWallClock = ExpiryTime.ofWallClock(0);
     private long pausedUntilMillis;
+    private long tickCheckedMillis;
     private long fullScanMillis;
 
     /**
@@ -95,9 +96,13 @@ final class ExpiryUpkeep {
             pausedUntilMillis = due.size() < BUSY_DELETIONS ? shard.now() + GATHER_MILLIS : 0;
             return delete(shard, due);
         }
-        long tickMillis = deadlines.firstDeadline() - shard.now() < SOON_MILLIS ? TICK_SOON_MILLIS : TICK_MILLIS;
-        boolean needsTick = ExpiryTime.isShardTime(deadlines.firstDeadline())
-                && shard.now() - shard.meta().shardTimeMillis() >= tickMillis;
+        if (shard.now() - Math.max(tickCheckedMillis, shard.meta().shardTimeMillis()) < TICK_SOON_MILLIS) {
+            return null;
+        }
+        tickCheckedMillis = shard.now();
+        long next = shard.reader().queryUnchanging(view -> ExpiryQueries.nextDeadline(view, earliestDeadline));
+        long tickMillis = next - shard.now() < SOON_MILLIS ? TICK_SOON_MILLIS : TICK_MILLIS;
+        boolean needsTick = next != Long.MAX_VALUE && shard.now() - shard.meta().shardTimeMillis() >= tickMillis;
         return needsTick
                 ? shard.propose(Opcode.EXPIRE_KEYS, ExpireKeysOp.getDefaultInstance())
                         .thenApply(none -> false)

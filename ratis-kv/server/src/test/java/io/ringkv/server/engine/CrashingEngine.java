@@ -27,8 +27,11 @@ final class CrashingEngine {
     private final RandomLog log;
     private final Random random;
     private final PrintStream out;
-    private final ExecutorService background = Executors.newSingleThreadExecutor();
+    private final ExecutorService background = Executors.newFixedThreadPool(3);
     private final ReplicaEngines engines;
+
+    /** Every second time, the store is refused, so that a snapshot is loaded. */
+    private int opened;
 
     CrashingEngine(Path directory, long logSeed, long seed, PrintStream out) {
         this.directory = directory;
@@ -40,8 +43,7 @@ final class CrashingEngine {
                 background,
                 new SnapshotPermit(),
                 new WriteBufferBudget(128 << 10),
-                new EngineSettings(10, 10_000),
-                "boot"));
+                new EngineSettings(0, 10_000)));
     }
 
     /** Arguments: directory, seed of the log, seed of this run. */
@@ -77,7 +79,7 @@ final class CrashingEngine {
                 EngineFixture.SHARD,
                 EngineFixture.INCARNATION,
                 directory.resolve("engine"),
-                position -> position.equals(log.position(position.index())));
+                position -> opened++ % 2 == 0);
         String source = "kept";
         if (engine.applied().equals(Position.NONE)) {
             SnapshotFile newest = newestSnapshot();
@@ -111,7 +113,7 @@ final class CrashingEngine {
     private List<Path> snapshots() throws IOException {
         Files.createDirectories(outbox());
         try (Stream<Path> files = Files.list(outbox())) {
-            return files.toList();
+            return files.filter(file -> !file.toString().endsWith(".part")).toList();
         }
     }
 

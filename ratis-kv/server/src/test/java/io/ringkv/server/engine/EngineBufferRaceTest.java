@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Invariant: a read sees the state after one entry, and no older one than was applied when it began, wherever the
  * records are at that moment. Entry n writes n, padded to a varying length, to key n modulo the number of keys. The
- * budget holds only part of the data, so records keep moving between overlay, buffer and store.
+ * budget holds only part of the data, so records keep moving from buffers to tables.
  */
 class EngineBufferRaceTest {
 
@@ -39,11 +39,10 @@ class EngineBufferRaceTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void readsSeeOneStateWhileRecordsMoveDown(boolean rebuildsStores) throws Exception {
-        StoreProvider stores = rebuildsStores
-                ? new FragmentedStores(new MemoryStoreProvider())
-                : new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
-        ExecutorService background = Executors.newSingleThreadExecutor();
+    void readsSeeOneStateWhileRecordsMoveDown(boolean onHeap) throws Exception {
+        StoreProvider stores =
+                onHeap ? new MemoryStoreProvider() : new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
+        ExecutorService background = Executors.newFixedThreadPool(3);
         ExecutorService readers = Executors.newFixedThreadPool(2);
         try (EngineFixture fixture = new EngineFixture(directory, stores, BUDGET_BYTES, 1, 10, background)) {
             fixture.applyUpTo(1);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * An engine in another process is killed at random moments: while it applies, drains, writes or loads a snapshot,
+ * An engine in another process is killed at random moments: while it applies, flushes, merges, writes or loads a snapshot,
  * closes or opens. Guards against: that a later open shows a state that never was.
  */
 @Tag("system")

@@ -10,6 +10,7 @@ import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.storage.ReadCache;
 import io.ringkv.server.storage.StoreProvider;
+import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -29,7 +30,7 @@ final class EngineFixture implements AutoCloseable {
     /** A budget with room for everything. */
     static final long LARGE_BUDGET = 1L << 30;
 
-    /** A budget with room for nothing: writes go straight to the store, and wait for a running snapshot. */
+    /** A budget with room for nothing: each entry first flushes the one before it. */
     static final long NO_BUDGET = 1;
 
     final Path store;
@@ -69,8 +70,7 @@ final class EngineFixture implements AutoCloseable {
                 background == null ? held : background,
                 permit,
                 budget,
-                new EngineSettings(background == null ? 10 : 3, 10_000),
-                "boot-1",
+                new EngineSettings(stores instanceof MapDbStoreProvider ? 0 : Long.MAX_VALUE, 10_000),
                 cache));
         this.engine = open(position -> true);
     }

@@ -14,6 +14,7 @@ final class EngineReadCacheTest {
         try (EngineFixture fixture =
                 new EngineFixture(directory, new MemoryStoreProvider(), EngineFixture.NO_BUDGET, 1, 10)) {
             fixture.applyUpTo(200);
+            fixture.held.runAll();
             ShardReader reader = fixture.engine.reader();
             StoredRecord first = reader.scan(new ScanRange(new byte[0], null, 1, 1_000, false))
                     .records()

@@ -58,7 +58,8 @@ class EngineShrinkTest {
     }
 
     private List<File> stores() {
-        return List.of(Objects.requireNonNull(fixture.store.toFile().listFiles()));
+        return List.of(Objects.requireNonNull(
+                fixture.store.toFile().listFiles(file -> file.getName().startsWith("store-"))));
     }
 
     @Test
@@ -80,6 +81,8 @@ class EngineShrinkTest {
 
     @Test
     void keepsAStoreThatIsFull() throws Exception {
+        var unused = fixture.engine.shrinkStore();
+        fixture.snapshot();
         List<File> before = stores();
         CompletableFuture<Void> shrunk = fixture.engine.shrinkStore();
 
@@ -97,8 +100,6 @@ class EngineShrinkTest {
 
         fixture.engine.pollSnapshot(fixture.outbox);
         fixture.engine.giveUpSnapshot();
-        fixture.held.runAll();
-
         assertThat(shrunk).isCompletedExceptionally();
         assertThat(stores()).isEqualTo(before);
     }

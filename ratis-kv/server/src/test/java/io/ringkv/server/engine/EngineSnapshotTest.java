@@ -3,24 +3,23 @@ package io.ringkv.server.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.ringkv.common.Await;
 import io.ringkv.server.shard.Position;
-import io.ringkv.server.shard.ShardFixture;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.StoreProvider;
 import io.ringkv.server.storage.mapdb.MapDbOptions;
 import io.ringkv.server.storage.mapdb.MapDbStoreProvider;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
+import io.ringkv.server.storage.table.StoredState;
+import java.io.File;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -45,14 +44,14 @@ class EngineSnapshotTest {
         StoreProvider mapDb = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
         return switch (name) {
             case "Memory" -> new MemoryStoreProvider();
-            case "Worn" -> new FragmentedStores(mapDb);
+
             default -> mapDb;
         };
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"Memory", "MapDb", "Worn"})
-    void holdsTheStateAtItsBeginning(String store) throws Exception {
+    @ValueSource(strings = {"Memory", "MapDb"})
+    void holdsTheStateAtItsFlush(String store) throws Exception {
         for (long seed = 0; seed < 4; seed++) {
             try (EngineFixture fixture = fixture(store, seed, EngineFixture.LARGE_BUDGET)) {
                 fixture.applyUpTo(200);
@@ -64,9 +63,9 @@ class EngineSnapshotTest {
 
                 SnapshotFile snapshot = Objects.requireNonNull(fixture.engine.pollSnapshot(fixture.outbox));
 
-                assertThat(snapshot.position()).isEqualTo(fixture.log.position(199));
+                assertThat(snapshot.position()).isEqualTo(fixture.log.position(299));
                 assertThat(snapshot.sizeBytes()).isEqualTo(Files.size(snapshot.path()));
-                assertLoadsAs(fixture, snapshot, 200);
+                assertLoadsAs(fixture, snapshot, 300);
                 fixture.applyUpTo(400);
                 fixture.assertEqualsModel();
             }
@@ -84,26 +83,6 @@ class EngineSnapshotTest {
         EngineFixture.replay(loaded, source.log, source.next);
         EngineFixture.assertEquals(loaded, source.model);
         loaded.close();
-    }
-
-    /**
-     * Guards against: where data comes and goes, scans walk over ever more that is gone, and the file grows without
-     * end.
-     */
-    @Test
-    void rebuildsAFragmentedStoreOnline() throws Exception {
-        try (EngineFixture fixture = fixture("Worn", 3, EngineFixture.LARGE_BUDGET)) {
-            fixture.applyUpTo(200);
-            List<Path> before = storesIn(fixture);
-            fixture.engine.pollSnapshot(fixture.outbox);
-            fixture.applyUpTo(250);
-            fixture.held.runAll();
-            fixture.applyUpTo(400);
-            fixture.held.runAll();
-
-            fixture.assertEqualsModel();
-            assertThat(storesIn(fixture)).hasSize(1).isNotEqualTo(before);
-        }
     }
 
     /**
@@ -131,15 +110,8 @@ class EngineSnapshotTest {
         }
     }
 
-    private static List<Path> storesIn(EngineFixture fixture) throws IOException {
-        try (Stream<Path> files = Files.list(fixture.store)) {
-            return files.filter(file -> file.getFileName().toString().startsWith("store-"))
-                    .toList();
-        }
-    }
-
     @ParameterizedTest
-    @ValueSource(strings = {"Memory", "MapDb", "Worn"})
+    @ValueSource(strings = {"Memory", "MapDb"})
     void everyMixtureOfLayersReadsAsTheState(String store) throws Exception {
         try (EngineFixture fixture = fixture(store, 9, EngineFixture.LARGE_BUDGET)) {
             for (int round = 0; round < 12; round++) {
@@ -154,7 +126,7 @@ class EngineSnapshotTest {
     }
 
     @Test
-    void overlayIsNotLostWhenNoEntriesFollow() throws Exception {
+    void closingDuringASnapshotLosesNothing() throws Exception {
         EngineFixture fixture = fixture(5);
         fixture.applyUpTo(50);
         fixture.engine.pollSnapshot(fixture.outbox);
@@ -171,23 +143,12 @@ class EngineSnapshotTest {
     @Test
     void snapshotsFollowOneAnother() throws Exception {
         try (EngineFixture fixture = fixture(6)) {
-            for (long end = 100; end <= 500; end += 100) {
+            for (long end = 100; end <= 900; end += 200) {
                 fixture.applyUpTo(end);
                 SnapshotFile snapshot = fixture.snapshot();
                 assertThat(snapshot.position()).isEqualTo(fixture.log.position(end - 1));
                 assertLoadsAs(fixture, snapshot, end);
             }
-        }
-    }
-
-    /** Guards against: how much was removed is forgotten with the restart, and scans walk over it indefinitely. */
-    @Test
-    void doesNotKeepAFragmentedStoreWhenItIsClosed() throws Exception {
-        try (EngineFixture fixture = fixture("Worn", 3, EngineFixture.LARGE_BUDGET)) {
-            fixture.applyUpTo(50);
-            fixture.engine.close();
-
-            assertThat(fixture.engines.closedAt(fixture.store)).isEqualTo(Position.NONE);
         }
     }
 
@@ -212,93 +173,55 @@ class EngineSnapshotTest {
     }
 
     @Test
-    void applyingWaitsWhenTheOverlayIsFull() throws Exception {
-        try (EngineFixture fixture = fixture("MapDb", 8, EngineFixture.NO_BUDGET)) {
-            CompletableFuture<Void> applied = holdUp(fixture);
-            assertThat(applied).isNotDone();
+    void applyingWaitsForAFlushWhenTheBudgetIsFull() throws Exception {
+        FaultyStores stores = new FaultyStores();
+        try (EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.NO_BUDGET, 8, 10)) {
+            fixture.applyUpTo(40);
+            stores.newStores.drainPermits();
+            FutureTask<Boolean> applied = new FutureTask<>(() -> {
+                fixture.applyUpTo(60);
+                return true;
+            });
+            new Thread(applied).start();
+            Await.until(stores.newStores::hasQueuedThreads);
+            assertThat(fixture.engine.isHeldUp()).isTrue();
 
-            fixture.held.runAll();
-
-            applied.get(30, TimeUnit.SECONDS);
+            stores.newStores.release(1_000);
+            applied.get();
             assertThat(fixture.engine.isHeldUp()).isFalse();
             fixture.assertEqualsModel();
         }
     }
 
-    /** Guards against: a replica is closed only when its large snapshot is written. */
     @Test
-    void applyingWaitsNoLongerOnceTheSnapshotIsGivenUp() throws Exception {
-        try (EngineFixture fixture = fixture("MapDb", 8, EngineFixture.NO_BUDGET)) {
-            CompletableFuture<Void> applied = holdUp(fixture);
+    void fromLevelThreeItSharesTheTablesUnlessACopyIsAskedFor() throws Exception {
+        try (EngineFixture fixture = fixture(8)) {
+            fixture.applyUpTo(RandomLog.LEVEL_3_AT);
+            fixture.snapshot();
+            fixture.applyUpTo(610);
+            fixture.engine.copyNextSnapshot();
+            fixture.snapshot();
+            assertThat(fixture.outbox).isDirectoryNotContaining("glob:**.part");
 
-            fixture.engine.giveUpSnapshot();
+            fixture.applyUpTo(620);
+            SnapshotFile linked = fixture.snapshot();
+            File part =
+                    Objects.requireNonNull(fixture.outbox.toFile().listFiles((in, name) -> name.endsWith(".part")))[0];
+            assertThat(Files.getAttribute(part.toPath(), "unix:nlink")).isEqualTo(2);
+            assertLoadsAs(fixture, linked, 620);
 
-            applied.get(30, TimeUnit.SECONDS);
-            fixture.assertEqualsModel();
+            try (RandomAccessFile file = new RandomAccessFile(part, "rw")) {
+                file.seek((1 << 20) + 5_000);
+                file.writeLong(-1);
+            }
+            assertThatThrownBy(() -> fixture.engines.verify(EngineFixture.SHARD, 1, linked))
+                    .isInstanceOf(SnapshotCorruptException.class);
+            fixture.engine.copyNextSnapshot();
+            assertThatThrownBy(fixture::snapshot).hasMessageContaining("STORE_CORRUPT");
+            assertThat(fixture.engine.isDamaged()).isTrue();
+            fixture.engine.close();
+            assertThat(fixture.store).isEmptyDirectory();
         }
-    }
-
-    /** Guards against: once the overlay is full, one apply waits for all that is left of a long snapshot. */
-    @Test
-    void applyingContinuesAsTheSnapshotProgresses() throws Exception {
-        FaultyStores stores = new FaultyStores();
-        ExecutorService threads = Executors.newFixedThreadPool(2);
-        try (EngineFixture fixture = new EngineFixture(directory, stores, 2 << 20, 8, 10, threads)) {
-            fixture.applyUpTo(1);
-            ShardFixture writer = ShardFixture.created();
-            putLargeValues(fixture, writer, 1, 35);
-            stores.cursorSteps.drainPermits();
-            fixture.engine.pollSnapshot(fixture.outbox);
-            Future<?> applying = threads.submit(() -> putLargeValues(fixture, writer, 35, 70));
-            awaitCondition(fixture.engine::isHeldUp);
-            long heldAt = fixture.engine.applied().index();
-
-            stores.cursorSteps.release(18);
-
-            awaitCondition(() -> fixture.engine.applied().index() > heldAt);
-            assertThat(applying).as("the snapshot has not ended").isNotDone();
-            stores.cursorSteps.release(1_000_000);
-            applying.get(30, TimeUnit.SECONDS);
-        } finally {
-            threads.shutdown();
-        }
-    }
-
-    private static boolean putLargeValues(EngineFixture fixture, ShardFixture writer, long from, long to)
-            throws EngineFailedException {
-        for (long index = from; index < to; index++) {
-            writer.opening(1, index, index, ShardFixture.put("key" + (1_000 + index), "v".repeat(100_000)));
-            fixture.engine.apply(new Position(1, index), writer.entry());
-        }
-        return true;
-    }
-
-    private static void awaitCondition(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("time for the condition").isLessThan(deadline);
-            Thread.onSpinWait();
-        }
-    }
-
-    /** Begins a snapshot and applies more than there is room for meanwhile; returns when applying waits. */
-    private static CompletableFuture<Void> holdUp(EngineFixture fixture) throws Exception {
-        fixture.applyUpTo(50);
-        fixture.engine.pollSnapshot(fixture.outbox);
-        // The first entry fills the overlay, the second waits.
-        fixture.applyUpTo(52);
-        CompletableFuture<Void> applied = new CompletableFuture<>();
-        new Thread(() -> {
-                    try {
-                        fixture.applyUpTo(60);
-                        applied.complete(null);
-                    } catch (Exception e) {
-                        applied.completeExceptionally(e);
-                    }
-                })
-                .start();
-        awaitCondition(fixture.engine::isHeldUp);
-        return applied;
     }
 
     @Test
@@ -367,12 +290,7 @@ class EngineSnapshotTest {
             fixture.engine.configure(new byte[] {1, 2, 3});
             SnapshotFile snapshot = fixture.snapshot();
 
-            SnapshotLoader.Loaded loaded = SnapshotLoader.load(
-                    EngineFixture.SHARD,
-                    EngineFixture.INCARNATION,
-                    snapshot,
-                    new MemoryStoreProvider(),
-                    directory.resolve("unused"));
+            StoredState loaded = new StoredState(snapshot.path(), (key, record) -> {});
             assertThat(loaded.configuration()).containsExactly(1, 2, 3);
         }
     }
@@ -405,7 +323,7 @@ class EngineSnapshotTest {
 
             target.engine.load(good);
             EngineFixture.assertEquals(target.engine, source.model);
-            assertThat(ReplicaEngineContract.files(target.store)).hasSize(1);
+            assertThat(ReplicaEngineContract.files(target.store)).hasSize(2);
         }
     }
 

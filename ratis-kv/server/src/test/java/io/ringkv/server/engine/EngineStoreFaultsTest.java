@@ -3,6 +3,7 @@ package io.ringkv.server.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -34,17 +35,22 @@ class EngineStoreFaultsTest {
         }
     }
 
-    /** Guards against: no replica of the server takes a snapshot again, and all logs grow without end. */
     @Test
-    void snapshotThatFailsToStartReturnsThePermit() throws Exception {
+    void aFlushThatFailsLosesNothingAndReturnsThePermit() throws Exception {
         FaultyStores stores = new FaultyStores();
-        try (EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.NO_BUDGET, 1, 50)) {
-            fixture.applyUpTo(40);
-            stores.fault = FaultyStores.Fault.OUT_OF_MEMORY;
+        try (EngineFixture fixture = new EngineFixture(directory, stores, EngineFixture.LARGE_BUDGET, 1, 50)) {
+            stores.fault = FaultyStores.Fault.DISK_FULL;
+            for (long end : new long[] {100, 200}) {
+                fixture.applyUpTo(end);
+                assertThatThrownBy(fixture::snapshot)
+                        .isInstanceOf(IOException.class)
+                        .hasMessageContaining("DISK_FULL");
+                fixture.assertEqualsModel();
+            }
+            stores.fault = FaultyStores.Fault.NONE;
 
-            assertThatThrownBy(() -> fixture.engine.pollSnapshot(fixture.outbox))
-                    .isInstanceOf(EngineFailedException.class);
-            assertThat(fixture.permit.tryTake(0)).isTrue();
+            assertThat(fixture.snapshot().position()).isEqualTo(fixture.log.position(199));
+            fixture.assertEqualsModel();
         }
     }
 

@@ -90,6 +90,7 @@ class EngineVisibilityTest {
         try (EngineFixture fixture = new EngineFixture(directory, new MemoryStoreProvider(), 100_000, 1, 10, null)) {
             fixture.applyUpTo(1);
             apply(fixture, ShardFixture.created(), 1);
+            fixture.snapshot();
             ShardReader reader = fixture.engine.reader();
             byte[] written = ShardFixture.utf8("key0");
             byte[] other = ShardFixture.utf8("other");

@@ -2,7 +2,6 @@ package io.ringkv.server.engine;
 
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore;
-import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,26 +17,15 @@ final class FaultyStores implements StoreProvider {
         HIDE_A_RECORD,
         FLIP_A_BIT,
         DISK_FULL,
-        FAIL_READS,
-        OUT_OF_MEMORY
+        FAIL_READS
     }
 
     volatile Fault fault = Fault.NONE;
 
-    /** Each step of a cursor takes one permit. */
-    final Semaphore cursorSteps = new Semaphore(Integer.MAX_VALUE / 2);
+    /** Each new store takes one permit. */
+    final Semaphore newStores = new Semaphore(Integer.MAX_VALUE / 2);
 
     private final MemoryStoreProvider memory = new MemoryStoreProvider();
-
-    @Override
-    public boolean keepsContents() {
-        return false;
-    }
-
-    @Override
-    public ShardStore create(Path file) {
-        return new FaultyStore(memory.create(file));
-    }
 
     @Override
     public ShardStore open(Path file) throws IOException {
@@ -46,7 +34,27 @@ final class FaultyStores implements StoreProvider {
 
     @Override
     public Loader load(Path file) {
-        return memory.load(file);
+        newStores.acquireUninterruptibly();
+        Loader real = memory.load(file);
+        return new Loader() {
+            @Override
+            public void add(byte[] key, byte[] record) throws IOException {
+                if (fault == Fault.DISK_FULL) {
+                    throw new IOException("DISK_FULL: no byte is free");
+                }
+                real.add(key, record);
+            }
+
+            @Override
+            public ShardStore finish(byte[] summary) throws IOException {
+                return new FaultyStore(real.finish(summary));
+            }
+
+            @Override
+            public void abort() {
+                real.abort();
+            }
+        };
     }
 
     private final class FaultyStore implements ShardStore {
@@ -65,57 +73,30 @@ final class FaultyStores implements StoreProvider {
         }
 
         @Override
-        public void put(byte[] key, byte[] record) {
-            if (fault == Fault.DISK_FULL) {
-                throw new StoreException("DISK_FULL: no byte is free");
-            }
-            store.put(key, record);
-        }
-
-        @Override
-        public void remove(byte[] key) {
-            store.remove(key);
-        }
-
-        @Override
         public StoreCursor cursor(byte[] from) {
             StoreCursor cursor = store.cursor(from);
             if (fault == Fault.HIDE_A_RECORD) {
                 cursor.next();
             }
-            return new FaultyCursor(cursor, cursorSteps, fault == Fault.FLIP_A_BIT);
+            return new FaultyCursor(cursor, fault == Fault.FLIP_A_BIT);
         }
 
         @Override
-        public long removed() {
-            return store.removed();
+        public byte[] summary() {
+            return store.summary();
         }
 
         @Override
-        public long fileBytes() {
-            if (fault == Fault.OUT_OF_MEMORY) {
-                throw new OutOfMemoryError("Java heap space");
-            }
-            return store.fileBytes();
-        }
-
-        @Override
-        public void closeClean() throws IOException {
-            store.closeClean();
-        }
-
-        @Override
-        public void discard() {
-            store.discard();
+        public void close() {
+            store.close();
         }
     }
 
-    /** Waits for a permit before each step, and may change the last bit of every record. */
-    private record FaultyCursor(ShardStore.StoreCursor cursor, Semaphore steps, boolean flips)
-            implements ShardStore.StoreCursor {
+    /** May change the last bit of every record. */
+    private record FaultyCursor(ShardStore.StoreCursor cursor, boolean flips) implements ShardStore.StoreCursor {
         @Override
         public boolean next() {
-            steps.acquireUninterruptibly();
+
             return cursor.next();
         }
 

@@ -15,6 +15,9 @@ import java.util.Random;
  */
 final class RandomLog {
 
+    /** From this entry on, snapshots may link tables. */
+    static final long LEVEL_3_AT = 601;
+
     private static final int KEYS = 500;
 
     private final long seed;
@@ -43,6 +46,8 @@ final class RandomLog {
             encoder.add(
                     Opcode.CREATE_SHARD,
                     ShardFixture.createBody(TokenRange.fullCircle()).toByteArray());
+        } else if (index == LEVEL_3_AT) {
+            encoder.add(Opcode.SET_LEVEL, ShardFixture.level(3).toByteArray());
         } else {
             int operations = 1 + random.nextInt(6);
             for (int i = 0; i < operations; i++) {

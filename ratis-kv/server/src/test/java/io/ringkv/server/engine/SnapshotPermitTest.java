@@ -37,11 +37,11 @@ class SnapshotPermitTest {
     }
 
     @Test
-    void allowsAStoreRebuildOnlyWithEnoughFreeSpace() {
+    void allowsAMergeOnlyWithEnoughFreeSpace() throws IOException {
         disk.use(50);
 
-        assertThat(permit.allowsRebuild(100)).isTrue();
-        assertThat(permit.allowsRebuild(101)).isFalse();
+        permit.requireRoomForMerge(266);
+        assertThatThrownBy(() -> permit.requireRoomForMerge(268)).isInstanceOf(SnapshotPermit.NoSpaceException.class);
     }
 
     @Test

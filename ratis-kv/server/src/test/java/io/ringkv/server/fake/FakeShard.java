@@ -364,7 +364,7 @@ public final class FakeShard implements ShardReader {
             }
 
             @Override
-            public StoreCursor cursor(byte[] from) {
+            public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
                 throw new UnsupportedOperationException("this fake has no internal records");
             }
         });

@@ -81,8 +81,7 @@ class CompactionIT {
                 background,
                 new SnapshotPermit(readOnly, 0),
                 new WriteBufferBudget(400_000),
-                EngineSettings.DEFAULTS,
-                "boot"));
+                EngineSettings.DEFAULTS));
     }
 
     @AfterEach

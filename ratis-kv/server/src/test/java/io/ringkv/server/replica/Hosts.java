@@ -75,8 +75,7 @@ public final class Hosts implements AutoCloseable {
             background,
             new SnapshotPermit(),
             new WriteBufferBudget(64 << 20),
-            EngineSettings.DEFAULTS,
-            "boot"));
+            EngineSettings.DEFAULTS));
     SnapshotSchedule schedule = SnapshotSchedule.DEFAULT;
     long snapshotBytesPerSecond = RatisSettings.DEFAULT_SNAPSHOT_BYTES_PER_SECOND;
     MemoryBudget memory = new MemoryBudget(1L << 30, 8L << 30);

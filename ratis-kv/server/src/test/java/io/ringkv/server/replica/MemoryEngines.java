@@ -91,11 +91,6 @@ final class MemoryEngines implements ShardEngines {
         }
     }
 
-    @Override
-    public Position closedAt(Path directory) {
-        return Position.NONE;
-    }
-
     private static final class MemoryEngine implements ShardEngine, ShardReader {
         private static final String END = "end";
 

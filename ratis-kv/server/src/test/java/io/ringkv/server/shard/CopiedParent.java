@@ -45,8 +45,8 @@ record CopiedParent(ShardView shard, Set<Byte> rewritten, Runnable beforeQuery) 
             }
 
             @Override
-            public StoreCursor cursor(byte[] from) {
-                return new Missing(shard.cursor(from), rewritten);
+            public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
+                return new Missing(shard.cursor(from, end), rewritten);
             }
         });
     }

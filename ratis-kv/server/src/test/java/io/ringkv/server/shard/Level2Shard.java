@@ -15,6 +15,7 @@ import io.ringkv.rpc.TxnOp;
 import io.ringkv.rpc.TxnWrite;
 import io.ringkv.server.engine.ShardView;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -148,9 +149,10 @@ final class Level2Shard implements ShardView {
     }
 
     @Override
-    public StoreCursor cursor(byte[] from) {
-        Iterator<Map.Entry<byte[], byte[]>> rest =
-                fixture.records().tailMap(from, true).entrySet().iterator();
+    public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
+        Iterator<Map.Entry<byte[], byte[]>> rest = fixture.records().tailMap(from, true).entrySet().stream()
+                .takeWhile(each -> end == null || Arrays.compareUnsigned(each.getKey(), end) < 0)
+                .iterator();
         return new StoreCursor() {
             private Map.Entry<byte[], byte[]> current = Map.entry(from, from);
 

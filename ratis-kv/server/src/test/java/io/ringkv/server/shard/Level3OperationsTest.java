@@ -110,7 +110,7 @@ class Level3OperationsTest {
         shard.at(1_000).send(Opcode.FORBID_RENEWAL, lease);
 
         assertThat(shard.at(2_000).send(Opcode.RENEW, lease).code()).isEqualTo(ErrorCode.PERMISSION_DENIED);
-        assertThat(ExpiryQueries.deadlines(shard, 0, 2_000).firstDeadline()).isEqualTo(5_000);
+        assertThat(ExpiryQueries.nextDeadline(shard, 0)).isEqualTo(5_000);
     }
 
     @Test

@@ -287,7 +287,7 @@ public final class ShardFixture {
                 .build();
     }
 
-    static SetLevelOp level(int level) {
+    public static SetLevelOp level(int level) {
         return SetLevelOp.newBuilder().setLevel(level).build();
     }
 

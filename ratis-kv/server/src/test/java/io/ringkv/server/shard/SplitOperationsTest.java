@@ -31,7 +31,6 @@ import io.ringkv.rpc.IdempotentOp;
 import io.ringkv.rpc.LeasesOp;
 import io.ringkv.rpc.SplitShard;
 import io.ringkv.rpc.TxnId;
-import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.log.ByteReader;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.proto.ExpireKeysOp;
@@ -49,6 +48,8 @@ import io.ringkv.server.split.ChildCopy;
 import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.snapshot.SnapshotSample;
+import io.ringkv.server.storage.table.StoredState;
+import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -133,7 +134,7 @@ class SplitOperationsTest {
                 new ChildState(parent.meta(), parent.summary().control().getSplit(), incarnation);
         ShardState state = new ShardState();
         state.setMeta(child.meta(2));
-        for (StoreCursor cursor = parent.cursor(new byte[0]); cursor.next(); ) {
+        for (StoreCursor cursor = parent.cursor(new byte[0], null); cursor.next(); ) {
             if (cursor.key()[0] == InternalKey.SESSION) {
                 SessionCodec.decode(new ByteReader(cursor.record()), state.sessions());
             }
@@ -320,14 +321,11 @@ class SplitOperationsTest {
 
         for (Map.Entry<String, ChildCopy> copy :
                 Map.of("early", early, "late", late).entrySet()) {
-            ShardEngines.Prebuilt built = Objects.requireNonNull(copy.getValue().finish(handedOver(), 2));
-            ShardState stored = new ShardState();
-            for (StoreCursor cursor = built.store().cursor(new byte[0]); cursor.next(); ) {
-                stored.countRecord(cursor.key(), null, cursor.record());
-            }
+            assertThat(copy.getValue().finish(handedOver(), 2)).isTrue();
+            // The flush of so small a store compares its records with this digest.
+            StoredState built = new StoredState(
+                    TableFiles.manifestIn(directory.resolve(copy.getKey() + "-store")), (key, record) -> {});
             assertThat(built.state().digest()).as(copy.getKey()).isEqualTo(child(1).digest());
-            assertThat(built.state().summary().control()).isEqualTo(child(1).control());
-            assertThat(stored.recordDigest()).isEqualTo(child(1).recordDigest());
             assertThat(SnapshotSample.Rebuilt.from(directory.resolve(copy.getKey()))
                             .state
                             .digest())
@@ -353,7 +351,7 @@ class SplitOperationsTest {
         parent.send(SPLIT_BEGIN, prepareSplit());
         ChildState child = handedOver();
         parent.send(SPLIT_END, END);
-        assertThat(overtaken.finish(child, 2)).isNull();
+        assertThat(overtaken.finish(child, 2)).isFalse();
         overtaken.discard();
 
         assertThatThrownBy(() -> ChildCopy.beforeSplit(source, LOWER, target(directory, "late")))

@@ -15,16 +15,6 @@ import org.jspecify.annotations.Nullable;
 public final class MemoryStoreProvider implements StoreProvider {
 
     @Override
-    public boolean keepsContents() {
-        return false;
-    }
-
-    @Override
-    public ShardStore create(Path file) {
-        return new MemoryStore();
-    }
-
-    @Override
     public ShardStore open(Path file) throws IOException {
         throw new IOException("A store in memory keeps nothing that could be opened: " + file);
     }
@@ -43,37 +33,29 @@ public final class MemoryStoreProvider implements StoreProvider {
             if (last != null && Arrays.compareUnsigned(last.getKey(), key) >= 0) {
                 throw new StoreException("keys do not ascend");
             }
-            store.put(key, record);
+            store.records.put(key, record);
         }
 
         @Override
-        public ShardStore finish() {
+        public ShardStore finish(byte[] summary) {
+            store.summary = summary;
             return store;
         }
 
         @Override
         public void abort() {
-            store.discard();
+            store.close();
         }
     }
 
     private static final class MemoryStore implements ShardStore {
         private final ConcurrentSkipListMap<byte[], byte[]> records =
                 new ConcurrentSkipListMap<>(Arrays::compareUnsigned);
+        private byte[] summary = {};
 
         @Override
         public byte @Nullable [] get(byte[] key) {
             return records.get(key);
-        }
-
-        @Override
-        public void put(byte[] key, byte[] record) {
-            records.put(key, record);
-        }
-
-        @Override
-        public void remove(byte[] key) {
-            records.remove(key);
         }
 
         @Override
@@ -82,22 +64,12 @@ public final class MemoryStoreProvider implements StoreProvider {
         }
 
         @Override
-        public long removed() {
-            return 0;
+        public byte[] summary() {
+            return summary;
         }
 
         @Override
-        public long fileBytes() {
-            return 0;
-        }
-
-        @Override
-        public void closeClean() {
-            discard();
-        }
-
-        @Override
-        public void discard() {
+        public void close() {
             records.clear();
         }
     }

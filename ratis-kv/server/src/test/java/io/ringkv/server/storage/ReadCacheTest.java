@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 final class ReadCacheTest {
     private static final byte[] KEY = {1};
     private static final byte[] OLD = {2};
-    private static final byte[] NEW = {3};
 
     private final ReadCache cache = new ReadCache(4, 2, 1 << 20);
 
@@ -21,8 +20,10 @@ final class ReadCacheTest {
     private final Queue<Runnable> afterRead = new ArrayDeque<>();
 
     private ReadCache.CachedStore storeWithOldRecord(ReadCache in) throws IOException {
-        ShardStore real = new MemoryStoreProvider().create(Path.of("unused"));
-        ReadCache.CachedStore store = in.inFrontOf((ShardStore) Proxy.newProxyInstance(
+        StoreProvider.Loader loader = new MemoryStoreProvider().load(Path.of("unused"));
+        loader.add(KEY, OLD);
+        ShardStore real = loader.finish(new byte[0]);
+        return in.inFrontOf((ShardStore) Proxy.newProxyInstance(
                 ShardStore.class.getClassLoader(), new Class<?>[] {ShardStore.class}, (proxy, method, args) -> {
                     Object result = method.invoke(real, args);
                     if (method.getName().equals("get") && !afterRead.isEmpty()) {
@@ -30,12 +31,10 @@ final class ReadCacheTest {
                     }
                     return result;
                 }));
-        store.put(KEY, OLD);
-        return store;
     }
 
     @Test
-    void readsFillAndWritesGoThrough() throws IOException {
+    void readsFillIt() throws IOException {
         ReadCache.CachedStore store = storeWithOldRecord(cache);
         assertThat(store.getIfCached(KEY)).isNull();
         assertThat(store.get(KEY)).isEqualTo(OLD);
@@ -43,25 +42,9 @@ final class ReadCacheTest {
                 .as("another store")
                 .isNull();
 
-        store.put(KEY, NEW);
-        assertThat(store.getIfCached(KEY)).isEqualTo(NEW);
-        store.remove(KEY);
-        assertThat(store.get(KEY)).isNull();
+        assertThat(store.getIfCached(KEY)).isEqualTo(OLD);
         assertThat(cache.hits()).isEqualTo(1);
-        assertThat(cache.misses()).isEqualTo(2);
-    }
-
-    @Test
-    void aReadThatAWriteOvertookCachesNothing() throws IOException {
-        ReadCache.CachedStore overwritten = storeWithOldRecord(cache);
-        afterRead.add(() -> overwritten.put(KEY, NEW));
-        assertThat(overwritten.get(KEY)).isEqualTo(OLD);
-        assertThat(overwritten.get(KEY)).isEqualTo(NEW);
-
-        ReadCache.CachedStore deleted = storeWithOldRecord(cache);
-        afterRead.add(() -> deleted.remove(KEY));
-        assertThat(deleted.get(KEY)).isEqualTo(OLD);
-        assertThat(deleted.get(KEY)).isNull();
+        assertThat(cache.misses()).isEqualTo(1);
     }
 
     @Test

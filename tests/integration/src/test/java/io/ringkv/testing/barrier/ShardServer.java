@@ -131,8 +131,7 @@ final class ShardServer implements AutoCloseable {
                 background,
                 new SnapshotPermit(),
                 new WriteBufferBudget(64 << 20),
-                EngineSettings.DEFAULTS,
-                BootIdSource.system().bootId()));
+                EngineSettings.DEFAULTS));
         RatisReplicaHost started = RatisReplicaHost.start(
                 new ReplicaHostConfig(
                         id,

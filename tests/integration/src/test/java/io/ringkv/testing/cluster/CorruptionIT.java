@@ -120,7 +120,7 @@ final class CorruptionIT {
     /** A moment at which there is such a file: a kill leaves no store that is worth anything. */
     private static Moment momentFor(ServerFile kind, SplittableRandom random) {
         return switch (kind) {
-            case CLEAN_MARKER -> Moment.STOPPED;
+            case MANIFEST -> Moment.STOPPED;
             case STORE -> random.nextBoolean() ? Moment.RUNNING : Moment.STOPPED;
             default -> Moment.values()[random.nextInt(Moment.values().length)];
         };

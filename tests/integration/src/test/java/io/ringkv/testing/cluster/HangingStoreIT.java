@@ -8,6 +8,7 @@ import io.ringkv.client.GetResult;
 import io.ringkv.client.ReadOptions;
 import io.ringkv.server.engine.ReplicaEngines;
 import io.ringkv.server.engine.ShardEngines;
+import io.ringkv.server.engine.WriteBufferBudget;
 import io.ringkv.server.main.ServerParts;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.shard.InternalKey;
@@ -20,6 +21,7 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -41,6 +43,10 @@ final class HangingStoreIT {
                 .withShards(4);
         try (EmbeddedCluster cluster =
                 EmbeddedCluster.start(options, config -> ServerProcess.start(config, new Parts()))) {
+            // Without room in the write buffers, each write flushes the one before it to a table.
+            IntStream.range(0, 40)
+                    .forEach(i ->
+                            cluster.client().blocking().put(Bytes.utf8("first " + i), HANGING_KEY, LongTimeouts.WRITE));
             CompletableFuture<GetResult> hanging =
                     cluster.client().get(HANGING_KEY, ReadOptions.defaults().withTimeout(WAIT));
             try {
@@ -74,9 +80,8 @@ final class HangingStoreIT {
                     hanging(StoreProvider.class, real.stores()),
                     real.background(),
                     real.permit(),
-                    real.budget(),
-                    real.settings(),
-                    real.bootId()));
+                    new WriteBufferBudget(1),
+                    real.settings()));
         }
     }
 

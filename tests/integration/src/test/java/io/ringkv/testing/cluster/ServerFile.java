@@ -23,7 +23,7 @@ enum ServerFile {
     FIRST_VOTERS("raft/[^/]+/first-voters"),
     SNAPSHOT("raft/[^/]+/sm/snapshot\\.\\d+_\\d+"),
     STORE("store/[^/]+/engine/store-.*"),
-    CLEAN_MARKER("store/[^/]+/engine/clean"),
+    MANIFEST("store/[^/]+/engine/manifest"),
     LEDGER("ledger"),
     IDENTITY("identity.*"),
     SHARD_MAP("shard-map");

@@ -23,7 +23,10 @@ import io.ringkv.server.main.ServerConfig;
 import io.ringkv.server.main.ServerFormatCheck;
 import io.ringkv.server.main.ServerProcess;
 import io.ringkv.server.main.ServerSettings;
-import io.ringkv.server.storage.CleanMarker;
+import io.ringkv.server.storage.buffer.WriteBuffer;
+import io.ringkv.server.storage.snapshot.SnapshotContents;
+import io.ringkv.server.storage.snapshot.SnapshotWriter;
+import io.ringkv.server.storage.table.StoredState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -69,7 +72,6 @@ final class FileFormatsTest {
                 newer("s2", "identity", "the format is " + NEWER, FileFormatsTest::newerIdentity),
                 newer("s2", "ledger", "format 2", bytes -> sealed(with(bytes, 5, 2), 0, bytes.length)),
                 newer("s2", "shard-map", "format 2", bytes -> with(bytes, 11, 2)),
-                newer("s2", "clean", "format 2", bytes -> sealed(with(bytes, 7, 2), 0, bytes.length)),
                 newer("s2", "promises", "format 2", bytes -> sealed(with(bytes, 15, 2), 8, 60)),
                 newer("s2", "snapshot.", "snapshot format 2", bytes -> sealed(with(bytes, 11, 2), 0, 128)),
                 newer("s2", "snapshot.", "level " + NEWER, bytes -> sealed(with(bytes, 75, NEWER), 0, 128)),
@@ -126,13 +128,15 @@ final class FileFormatsTest {
                 .doesNotThrowAnyException();
     }
 
-    /** The clean marker holds the shard's meta and sessions, so this also fails for a new layout of those at level 1. */
+    /** A snapshot holds the shard's meta and sessions, so this also fails for a new layout of those at level 1. */
     @Test
-    void level1IsWrittenByteForByteAsByTheFirstRelease() throws IOException {
-        for (Path file : files(root, "clean")) {
-            assertThat(file)
-                    .hasBinaryContent(
-                            CleanMarker.decode(Files.readAllBytes(file)).encode());
+    void level1IsWrittenByteForByteAsByTheFirstRelease() throws Exception {
+        for (Path file : files(root.resolve("s2"), "snapshot.")) {
+            WriteBuffer records = new WriteBuffer(bytes -> true);
+            SnapshotContents contents =
+                    new StoredState(file, records::put).checkpoint().contents();
+            new SnapshotWriter(contents, () -> false).write(records.cursor(new byte[0]), root.resolve("again"));
+            assertThat(root.resolve("again")).hasSameBinaryContentAs(file);
         }
         for (Path file : files(root.resolve("m1"), "snapshot.")) {
             assertThat(file).hasBinaryContent(SnapshotCodec.encode(SnapshotCodec.decode(Files.readAllBytes(file))));

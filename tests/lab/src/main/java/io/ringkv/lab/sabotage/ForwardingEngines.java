@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/** An engine factory that wraps each engine it opens. It takes no prebuilt store, so the engines load every snapshot. */
+/** An engine factory that wraps each engine it opens. It reuses no store, so the engines load their snapshots. */
 class ForwardingEngines implements ShardEngines {
     private final ShardEngines real;
     private final UnaryOperator<ShardEngine> around;
@@ -36,7 +36,7 @@ class ForwardingEngines implements ShardEngines {
     @Override
     public ShardEngine open(ShardId shard, int incarnation, Path directory, Predicate<Position> known)
             throws IOException {
-        return around.apply(real.open(shard, incarnation, directory, known));
+        return around.apply(real.open(shard, incarnation, directory, position -> false));
     }
 
     @Override
@@ -47,10 +47,5 @@ class ForwardingEngines implements ShardEngines {
     @Override
     public void verify(ShardId shard, int incarnation, SnapshotFile snapshot) throws IOException {
         real.verify(shard, incarnation, snapshot);
-    }
-
-    @Override
-    public Position closedAt(Path directory) throws IOException {
-        return real.closedAt(directory);
     }
 }

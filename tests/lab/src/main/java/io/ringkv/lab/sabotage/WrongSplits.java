@@ -182,8 +182,8 @@ final class WrongSplits {
         }
 
         @Override
-        public StoreCursor cursor(byte[] from) {
-            return real.cursor(from);
+        public StoreCursor cursor(byte[] from, byte @Nullable [] end) {
+            return real.cursor(from, end);
         }
     }
 }

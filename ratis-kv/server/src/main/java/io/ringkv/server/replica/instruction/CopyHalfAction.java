@@ -18,7 +18,6 @@ import io.ringkv.server.replica.ReplicaPaths;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.split.ChildState;
 import io.ringkv.server.split.ChildCopy;
-import io.ringkv.server.storage.ReplicaDirectory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -108,8 +107,7 @@ public final class CopyHalfAction implements InstructionAction {
 
     private ChildCopy.Target target(GroupId child) throws IOException {
         DurableFiles.deleteTree(paths.store(child));
-        Path store = ReplicaDirectory.open(OpenedReplica.engineDirectory(paths.store(child)))
-                .newStoreFile();
+        Path store = OpenedReplica.engineDirectory(paths.store(child));
         return new ChildCopy.Target(engines.stores(), store, snapshotOf(child));
     }
 
@@ -123,10 +121,9 @@ public final class CopyHalfAction implements InstructionAction {
      *
      * @throws RefusedException if the handover no longer stands
      */
-    synchronized ShardEngines.Prebuilt finish(Order order, HostedReplica parent, ChildState child)
-            throws IOException, RefusedException {
+    synchronized void finish(Order order, HostedReplica parent, ChildState child) throws IOException, RefusedException {
         Running present = running;
-        ShardEngines.Prebuilt built = null;
+        boolean built = false;
         if (present != null
                 && present.group().equals(order.group())
                 && present.parent().equals(parent)) {
@@ -134,23 +131,21 @@ public final class CopyHalfAction implements InstructionAction {
             built = finish(present.copy(), order, child);
         }
         discard(order.group());
-        if (built == null) {
+        if (!built) {
             built = finish(ChildCopy.afterSplit(source(parent), child, target(order.group())), order, child);
         }
-        if (built == null) {
+        if (!built) {
             throw new RefusedException("the parent dropped the handover during the copy");
         }
-        return built;
     }
 
-    private static ShardEngines.@Nullable Prebuilt finish(ChildCopy copy, Order order, ChildState child)
-            throws IOException {
-        ShardEngines.Prebuilt built = null;
+    private static boolean finish(ChildCopy copy, Order order, ChildState child) throws IOException {
+        boolean built = false;
         try {
             built = copy.finish(child, order.epoch());
             return built;
         } finally {
-            if (built == null) {
+            if (!built) {
                 copy.discard();
             }
         }
@@ -192,12 +187,11 @@ public final class CopyHalfAction implements InstructionAction {
     }
 
     /**
-     * Releases whatever was copied for this group and has not been opened. An instruction calls this before it deletes or
+     * Ends the running copy for this group. An instruction calls this before it deletes or
      * reuses the group's store directory; discarding the copy later would delete the files of the new replica.
      */
     void forget(GroupId group) {
         discard(group);
-        engines.withdraw(OpenedReplica.engineDirectory(paths.store(group)));
     }
 
     /** Deletes the running copy, if there is one. */

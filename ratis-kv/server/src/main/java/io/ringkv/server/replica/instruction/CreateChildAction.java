@@ -9,7 +9,6 @@ import io.ringkv.raft.RaftMember;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.rpc.CreateChild;
 import io.ringkv.server.engine.EngineClosedException;
-import io.ringkv.server.engine.ShardEngines;
 import io.ringkv.server.proto.ControlRecord;
 import io.ringkv.server.replica.HostedReplica;
 import io.ringkv.server.replica.HostedReplicas;
@@ -39,7 +38,7 @@ public final class CreateChildAction implements InstructionAction {
     private final HostedReplicas replicas;
     private final NewReplicas newReplicas;
     private final CopyHalfAction copies;
-    private final ShardEngines engines;
+
     private final DiskSteps steps;
 
     public CreateChildAction(
@@ -48,14 +47,13 @@ public final class CreateChildAction implements InstructionAction {
             HostedReplicas replicas,
             NewReplicas newReplicas,
             CopyHalfAction copies,
-            ShardEngines engines,
             DiskSteps steps) {
         this.self = self;
         this.paths = paths;
         this.replicas = replicas;
         this.newReplicas = newReplicas;
         this.copies = copies;
-        this.engines = engines;
+
         this.steps = steps;
     }
 
@@ -97,9 +95,9 @@ public final class CreateChildAction implements InstructionAction {
         GroupDirectory directory = GroupDirectory.of(paths.raft(), entry.group());
         DurableFiles.deleteTree(directory.path());
         LedgerEntry member = entry.withState(LedgerEntry.State.MEMBER, "");
-        ShardEngines.Prebuilt built = null;
+
         try {
-            built = copies.finish(order, parent, child);
+            copies.finish(order, parent, child);
             directory.makeFromSnapshot(
                     voters,
                     copies.snapshotOf(entry.group()),
@@ -108,13 +106,11 @@ public final class CreateChildAction implements InstructionAction {
             newReplicas.write(order, member);
             steps.made(entry.group(), DiskSteps.Step.MEMBER_IN_LEDGER);
         } catch (RefusedException | IOException | RuntimeException | Error e) {
-            if (built != null) {
-                built.store().discard();
-            }
+
             DurableFiles.deleteTree(paths.store(entry.group()));
             throw e;
         }
-        engines.offer(built);
+
         LOG.info(
                 "event=child-created shard={} parent={} group={} voters={}",
                 entry.shard(),

@@ -2,51 +2,50 @@ package io.ringkv.server.storage.buffer;
 
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Iterates over two layers in key order. A record of the upper layer replaces that of the lower one, and a tombstone in
- * the upper layer hides the key. Not thread-safe.
- */
+/** Iterates over several layers in key order. The first layer that has a key decides its record. Not thread-safe. */
 public final class MergedCursor implements StoreCursor {
-
-    private final StoreCursor upper;
-    private final StoreCursor lower;
-    private boolean upperHasKey;
-    private boolean lowerHasKey;
+    private final List<StoreCursor> layers;
+    private final byte @Nullable [] end;
+    private final boolean keepsTombstones;
     private byte[] key = new byte[0];
     private byte[] record = key;
 
-    private MergedCursor(StoreCursor upper, StoreCursor lower) {
-        this.upper = upper;
-        this.lower = lower;
-        this.upperHasKey = true;
-        this.lowerHasKey = lower.next();
-    }
-
-    /** Merges two cursors that have not been moved yet. The lower one must not return tombstones. */
-    public static StoreCursor of(StoreCursor upper, StoreCursor lower) {
-        return upper.next() ? new MergedCursor(upper, lower) : lower;
+    /**
+     * Merges cursors that have not been moved yet.
+     *
+     * @param end the first key that is not wanted, so that the tombstones from there on need not be skipped; null for none
+     */
+    public MergedCursor(List<StoreCursor> layers, byte @Nullable [] end, boolean keepsTombstones) {
+        this.layers = new ArrayList<>(layers);
+        this.end = end;
+        this.keepsTombstones = keepsTombstones;
     }
 
     @Override
     public boolean next() {
-        while (upperHasKey || lowerHasKey) {
-            int order = !upperHasKey ? 1 : !lowerHasKey ? -1 : Arrays.compareUnsigned(upper.key(), lower.key());
-            StoreCursor first = order <= 0 ? upper : lower;
-            key = first.key();
-            record = first.record();
-            if (order <= 0) {
-                upperHasKey = upper.next();
+        do {
+            StoreCursor least = null;
+            for (int at = layers.size() - 1; at >= 0; at--) {
+                StoreCursor layer = layers.get(at);
+                if ((key.length == 0 || Arrays.equals(layer.key(), key)) && !layer.next()) {
+                    layers.remove(at);
+                } else if (least == null || Arrays.compareUnsigned(layer.key(), least.key()) <= 0) {
+                    least = layer;
+                }
             }
-            if (order >= 0) {
-                lowerHasKey = lower.next();
+            if (least == null || (end != null && Arrays.compareUnsigned(least.key(), end) >= 0)) {
+                layers.clear();
+                return false;
             }
-            if (order > 0 || !ChangeSet.isTombstone(record)) {
-                return true;
-            }
-        }
-        return false;
+            key = least.key();
+            record = least.record();
+        } while (!keepsTombstones && ChangeSet.isTombstone(record));
+        return true;
     }
 
     @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * nothing unless the record has grown. Only new keys pay for the sorted index. Memory is never reused for other keys:
  * the owner drops the whole buffer instead.
  *
- * <p>One writer at a time and any number of readers. Cursors are weakly consistent, like those of a store.
+ * <p>One writer at a time and any number of readers. Cursors are weakly consistent: they see every key that is there all the time.
  */
 public final class WriteBuffer {
 
@@ -51,6 +51,11 @@ public final class WriteBuffer {
     /** The heap that was granted to this buffer. */
     public long bytes() {
         return bytes;
+    }
+
+    /** At least the number of its keys. For the writer, or once it has ended. */
+    public int keysMax() {
+        return usedSlots;
     }
 
     private boolean reserve(long more) {

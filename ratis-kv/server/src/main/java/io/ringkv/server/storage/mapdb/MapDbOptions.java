@@ -3,7 +3,7 @@ package io.ringkv.server.storage.mapdb;
 /**
  * Options for the growth of store files.
  *
- * @param growthBytes a file grows by so much at a time; a power of two, 1 MiB or more. An empty shard takes that much
+ * @param growthBytes a file grows by so much at a time; a power of two, 1 MiB or more. The smallest file takes that much
  *     disk space, and at least 2 MiB
  * @param reserveBytes free space that growth of stores leaves on the disk, so that the Raft log can go on
  */

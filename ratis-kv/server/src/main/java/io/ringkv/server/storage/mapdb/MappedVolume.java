@@ -3,6 +3,7 @@ package io.ringkv.server.storage.mapdb;
 import java.io.File;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
@@ -10,7 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.mapdb.DBException;
+import org.mapdb.Store;
+import org.mapdb.StoreDirect;
 import org.mapdb.volume.ByteBufferVol;
+import org.mapdb.volume.VolumeFactory;
 
 /**
  * A memory-mapped file that grows in small steps but needs few mappings. MapDB's own volume maps each step separately,
@@ -29,17 +33,41 @@ final class MappedVolume extends ByteBufferVol {
     private final List<MappedByteBuffer> mappings = new ArrayList<>();
     private long mappedBytes;
 
-    /** Opens or creates a file that grows by 2 to the power of {@code growthShift} bytes at a time. */
-    MappedVolume(File file, int growthShift) throws IOException {
-        super(false, growthShift, true);
+    /** Opens a finished file, or creates one that grows by 2 to the power of {@code growthShift} bytes at a time. */
+    MappedVolume(File file, int growthShift, boolean readOnly) throws IOException {
+        super(readOnly, growthShift, true);
         this.file = file;
-        this.access = new RandomAccessFile(file, "rw");
+        this.access = new RandomAccessFile(file, readOnly ? "r" : "rw");
         try {
-            grow(access.length(), access.length());
+            long length = access.length() >>> sliceShift << sliceShift;
+            grow(length, length);
+            if (readOnly) {
+                // The mapping needs no file descriptor.
+                access.close();
+            }
         } catch (IOException e) {
             close();
             throw e;
         }
+    }
+
+    /** Without MapDB's locks: one thread writes a file, and it never changes afterwards. The data directory has a file lock. */
+    Store openStore() {
+        return new StoreDirect(
+                file.toString(),
+                VolumeFactory.wrap(this, readOnly),
+                readOnly,
+                -1,
+                false,
+                0,
+                sliceSize,
+                0,
+                false,
+                false,
+                false,
+                true,
+                false,
+                false);
     }
 
     @Override
@@ -78,7 +106,8 @@ final class MappedVolume extends ByteBufferVol {
 
     private void addMapping(long length) throws IOException {
         long size = Math.min(MAX_MAPPING_BYTES, Math.max(mappedBytes, length - mappedBytes));
-        mappings.add(access.getChannel().map(FileChannel.MapMode.READ_WRITE, mappedBytes, size));
+        mappings.add(access.getChannel()
+                .map(readOnly ? FileChannel.MapMode.READ_ONLY : FileChannel.MapMode.READ_WRITE, mappedBytes, size));
         mappedBytes += size;
         if (mappedBytes > length) {
             // Mapping has extended the file by a hole, which would later be taken for allocated space.
@@ -91,6 +120,8 @@ final class MappedVolume extends ByteBufferVol {
         growLock.lock();
         try {
             mappings.forEach(MappedByteBuffer::force);
+        } catch (UncheckedIOException e) {
+            throw new DBException.VolumeIOError(e.getCause());
         } finally {
             growLock.unlock();
         }
@@ -119,7 +150,7 @@ final class MappedVolume extends ByteBufferVol {
 
     @Override
     public void truncate(long size) {
-        throw new UnsupportedOperationException("A store is rebuilt, never compacted.");
+        throw new UnsupportedOperationException("A store is written once.");
     }
 
     @Override
@@ -129,7 +160,7 @@ final class MappedVolume extends ByteBufferVol {
 
     @Override
     public boolean isReadOnly() {
-        return false;
+        return readOnly;
     }
 
     @Override

@@ -47,7 +47,7 @@ final class SectionChecks {
         if (!ended || frame.section() <= section) {
             throw new MalformedBytesException("section " + frame.section() + " is out of order");
         }
-        boolean known = frame.section() <= SnapshotFormat.INDEX;
+        boolean known = frame.section() <= SnapshotFormat.TABLES;
         if (!known && frame.isRequired()) {
             throw new MalformedBytesException("section " + frame.section() + " is not known to this release");
         }
@@ -87,7 +87,8 @@ final class SectionChecks {
         if (!ended || (seen & required) != required) {
             throw new MalformedBytesException("a section is missing");
         }
-        if (sessions != trailer.sessions() || records != trailer.keys()) {
+        if (sessions != trailer.sessions()
+                || records != ((seen & (1 << SnapshotFormat.TABLES)) == 0 ? trailer.keys() : 0)) {
             throw new MalformedBytesException("the counts of the trailer do not match");
         }
     }

@@ -40,6 +40,9 @@ final class SnapshotFormat {
     /** Section: where each chunk of records starts. */
     static final int INDEX = 5;
 
+    /** Section: the tables that hold the records, in place of {@link #DATA}. */
+    static final int TABLES = 6;
+
     /** Frame flag: a reader that does not know the section must not use the file. */
     static final int FLAG_REQUIRED = 1;
 
@@ -50,6 +53,6 @@ final class SnapshotFormat {
 
     /** Whether a reader must know this section in order to use the file. */
     static boolean isRequired(int section) {
-        return section == BASE || section == META || section == SESSIONS || section == DATA;
+        return section == BASE || section == META || section == SESSIONS || section == DATA || section == TABLES;
     }
 }

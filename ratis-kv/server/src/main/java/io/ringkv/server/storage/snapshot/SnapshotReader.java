@@ -134,6 +134,7 @@ public final class SnapshotReader implements Closeable {
                 visitor.meta(meta);
             }
             case SnapshotFormat.CONFIGURATION -> visitor.configuration(in.readBytes(in.remaining()));
+            case SnapshotFormat.TABLES -> visitor.tables(TableList.decode(in));
             case SnapshotFormat.SESSIONS -> {
                 for (int i = 0; i < frame.items(); i++) {
                     int length = in.readLength();

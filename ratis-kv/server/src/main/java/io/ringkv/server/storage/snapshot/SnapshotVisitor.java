@@ -19,4 +19,9 @@ public interface SnapshotVisitor {
 
     /** A record; by ascending internal key. */
     void record(byte[] key, byte[] record);
+
+    /** The tables of a manifest, which has no records itself; at most once. */
+    default void tables(TableList tables) {
+        throw new IllegalArgumentException("its records are in tables");
+    }
 }

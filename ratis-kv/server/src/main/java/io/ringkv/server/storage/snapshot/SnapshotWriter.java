@@ -11,17 +11,20 @@ import io.ringkv.server.shard.SessionTable;
 import io.ringkv.server.shard.ShardMetaCodec;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.buffer.MergedCursor;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a snapshot in one pass, recomputing counts and digest on the way. The file gets its final name only once it is
- * complete and durable. Used by one background thread, except for {@link #progress}.
+ * complete and durable. Used by one background thread.
  */
 public final class SnapshotWriter {
 
@@ -38,7 +41,7 @@ public final class SnapshotWriter {
     private long indexedUpTo;
     private long dataBytes;
     private long syncedBytes;
-    private volatile double progress;
+    private @Nullable TableList tables;
 
     /**
      * @param cancelled checked once per chunk; if it returns true, writing stops and leaves no file
@@ -76,9 +79,10 @@ public final class SnapshotWriter {
         }
     }
 
-    /** The fraction of the records that is written, from 0 to 1. May be called from any thread. */
-    public double progress() {
-        return progress;
+    /** Writes a manifest, which names tables instead of holding the records. */
+    public void write(TableList list, Path file) throws IOException, StateDamagedException {
+        tables = list;
+        write(new MergedCursor(List.of(), null, false), file);
     }
 
     private long writeAll(FileChannel channel, StoreCursor records) throws IOException, StateDamagedException {
@@ -86,7 +90,12 @@ public final class SnapshotWriter {
         out.writeRaw(contents.header().encode());
         long keys = writeState(channel, out, records);
         ShardState.addMeta(digest, contents.meta());
-        check(keys, digest.value());
+        if (tables == null) {
+            check(keys, digest.value());
+        } else {
+            dataBytes = contents.dataBytes();
+            check(contents.keys(), digest.value().plus(tables.recordDigest()));
+        }
         return writeEnd(out);
     }
 
@@ -110,6 +119,12 @@ public final class SnapshotWriter {
     long writeEnd(SectionWriter out) throws IOException {
         long indexOffset = out.position();
         writeIndex(out);
+        if (tables != null) {
+            out.begin(SnapshotFormat.TABLES);
+            tables.encode(out.writer());
+            out.endItem();
+            out.end();
+        }
         SnapshotTrailer trailer = new SnapshotTrailer(
                 out.position() + SnapshotFormat.TRAILER_BYTES,
                 indexOffset,
@@ -151,7 +166,7 @@ public final class SnapshotWriter {
             chunkBegins = out.writeRecord(key, record);
             if (chunkBegins) {
                 stopIfCancelled();
-                progress = Math.min(1, (double) dataBytes / contents.dataBytes());
+
                 if (dataBytes - syncedBytes >= SYNC_EVERY_BYTES) {
                     channel.force(false);
                     syncedBytes = dataBytes;

@@ -1,156 +1,129 @@
 package io.ringkv.server.storage.mapdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.ringkv.server.storage.ShardStore;
-import io.ringkv.server.storage.ShardStoreContract;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
 import io.ringkv.server.storage.StoreProvider;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.Arrays;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-class MapDbStoreTest extends ShardStoreContract {
+class MapDbStoreTest {
+    private static final StoreProvider STORES = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0));
 
-    private static final MapDbOptions SMALL = new MapDbOptions(1 << 20, 0);
+    @TempDir
+    private Path directory;
 
-    @Override
-    protected StoreProvider newProvider() {
-        return new MapDbStoreProvider(SMALL);
+    private static byte[] bytes(String key) {
+        return key.getBytes(StandardCharsets.ISO_8859_1);
+    }
+
+    static ShardStore write(Path file, Map<String, byte[]> sorted) throws IOException {
+        StoreProvider.Loader loader = STORES.load(file);
+        for (Map.Entry<String, byte[]> each : sorted.entrySet()) {
+            loader.add(bytes(each.getKey()), each.getValue());
+        }
+        return loader.finish(new byte[100_000]);
+    }
+
+    private static byte[] random(Random random, int length) {
+        byte[] bytes = new byte[length];
+        random.nextBytes(bytes);
+        return bytes;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1, 1", "1, 1, 1", "20000, 3, 40", "300, 8300, 10", "20, 10, 2200000"})
+    void readsAsASortedMapAndNeverChangesItsFile(int count, int keyBytes, int recordBytes) throws IOException {
+        Random random = new Random(count);
+        Supplier<String> keys =
+                () -> new String(random(random, 1 + random.nextInt(keyBytes)), StandardCharsets.ISO_8859_1);
+        NavigableMap<String, byte[]> model = new TreeMap<>();
+        Stream.generate(keys).limit(count).forEach(key -> model.put(key, random(random, random.nextInt(recordBytes))));
+        Path file = directory.resolve("store");
+        write(file, model).close();
+        byte[] written = Files.readAllBytes(file);
+
+        ShardStore store = STORES.open(file);
+        model.forEach((key, record) -> assertArrayEquals(record, store.get(bytes(key))));
+        Stream.concat(Stream.of(""), Stream.generate(keys).limit(20)).forEach(from -> {
+            assertArrayEquals(model.get(from), store.get(bytes(from)));
+            StoreCursor cursor = store.cursor(bytes(from));
+            model.tailMap(from).forEach((key, record) -> {
+                assertArrayEquals(bytes(key), cursor.next() ? cursor.key() : null);
+                assertArrayEquals(record, cursor.record());
+            });
+            assertThat(cursor.next()).isFalse();
+        });
+        assertThat(store.summary()).hasSize(100_000);
+        store.close();
+        assertArrayEquals(written, Files.readAllBytes(file));
     }
 
     @Test
-    void cleanlyClosedStoreHoldsEverythingWhenOpened() throws Exception {
-        Path file = directory.resolve("kept");
-        ShardStore kept = provider.create(file);
-        Random random = new Random(3);
-        NavigableMap<byte[], byte[]> expected = new TreeMap<>(Arrays::compareUnsigned);
-        for (int round = 0; round < 3; round++) {
-            for (int i = 0; i < 2_000; i++) {
-                byte[] key = key("key" + random.nextInt(3_000));
-                byte[] record = new byte[random.nextInt(50) == 0 ? 5_000 : 100];
-                random.nextBytes(record);
-                kept.put(key, record);
-                expected.put(key, record);
-            }
-            kept.closeClean();
-            kept = provider.open(file);
-            assertSame(round, contents(kept), expected);
-        }
-        kept.discard();
+    void refusesFilesThatAreNotFinishedStoresAndKeysThatDoNotAscend() throws IOException {
+        Path file = directory.resolve("store");
+        StoreProvider.Loader loader = STORES.load(file);
+        loader.add(bytes("b"), bytes("1"));
+
+        assertThatThrownBy(() -> loader.add(bytes("b"), bytes("2"))).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> STORES.open(file)).isInstanceOf(StoreException.class);
+        loader.abort();
         assertThat(file).doesNotExist();
+        for (int length : new int[] {0, 100, 3 << 20}) {
+            assertThatThrownBy(() -> STORES.open(Files.write(file, random(new Random(1), length))))
+                    .isInstanceOf(StoreException.class);
+        }
     }
 
     @Test
-    void storeThatWasNotClosedIsRefused() throws Exception {
-        store.put(key("a"), key("1"));
-        Path copy = directory.resolve("copy");
-        Files.copy(directory.resolve("store"), copy, StandardCopyOption.REPLACE_EXISTING);
+    void growthStopsBeforeTheReserveOfTheDisk() throws IOException {
+        StoreProvider.Loader loader =
+                new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE)).load(directory.resolve("full"));
 
-        assertThatThrownBy(() -> provider.open(copy))
+        assertThatThrownBy(() -> loader.finish(new byte[0]))
                 .isInstanceOf(IOException.class)
-                .hasMessageContaining("cannot be opened");
-        assertThatThrownBy(() -> provider.open(copy)).as("no lock was leaked").hasMessageNotContaining("lock");
+                .hasMessageContaining("DISK_FULL: ");
+        loader.abort();
     }
 
-    @Test
-    void fileThatIsNoStoreIsRefused() throws Exception {
-        Path file = directory.resolve("other");
-        Files.write(file, new byte[3_000_000]);
-        assertThatThrownBy(() -> provider.open(file)).isInstanceOf(IOException.class);
-        Files.write(file, new byte[0]);
-        assertThatThrownBy(() -> provider.open(file)).isInstanceOf(IOException.class);
-    }
-
-    @Test
-    void interruptedWriterNeitherFailsNorLosesItsInterrupt() {
-        byte[] big = new byte[300_000];
-        Thread.currentThread().interrupt();
-        for (int i = 0; i < 50; i++) {
-            // Grows the file several times, which is where an interrupt would close it.
-            store.put(key("key" + i), big);
-        }
-        assertThat(Thread.interrupted()).isTrue();
-        assertThat(store.get(key("key49"))).isEqualTo(big);
-    }
-
-    @Test
-    void growthStopsBeforeTheReserveOfTheDisk() throws Exception {
-        StoreProvider greedy = new MapDbStoreProvider(new MapDbOptions(1 << 20, Long.MAX_VALUE));
-        ShardStore full = greedy.create(directory.resolve("full"));
-
-        assertThatThrownBy(() -> full.put(key("a"), key("1")))
-                .isInstanceOf(StoreException.class)
-                .hasMessageStartingWith("DISK_FULL: ");
-        assertThatThrownBy(() -> full.put(key("a"), key("1"))).isInstanceOf(StoreException.class);
-        full.remove(key("a"));
-        full.discard();
-    }
-
-    @Test
-    void overwritingBigRecordsReusesTheirSpace() {
-        byte[] big = new byte[500_000];
-        for (int i = 0; i < 20; i++) {
-            store.put(key("a"), big);
-            store.put(key("a"), key("small"));
-        }
-        assertThat(store.fileBytes()).isLessThan(5_000_000);
-    }
-
+    /** A server would end when its stores have used up the mappings that the kernel allows. */
     @Test
     @EnabledOnOs(OS.LINUX)
-    void manyMappingsOfAClosedStoreAreGone() throws Exception {
-        byte[] big = new byte[500_000];
-        for (int i = 0; i < 20; i++) {
-            store.put(key("key" + i), big);
-        }
-        String file = directory.resolve("store").toRealPath().toString();
-        assertThat(mappings(file)).isPositive();
-        store.discard();
-        assertThat(mappings(file)).isZero();
-        store = provider.create(directory.resolve("store"));
-    }
+    void needsOneMappingAndLittleMoreSpaceThanItsRecords() throws IOException {
+        Path file = directory.toRealPath().resolve("store");
+        Map<String, byte[]> records = new TreeMap<>();
+        IntStream.range(0, 80).forEach(i -> records.put("key" + i, new byte[500_000]));
+        ShardStore store = write(file, records);
 
-    /** Guards against: a server ends when its stores have used up the mappings that the kernel allows. */
-    @Test
-    @EnabledOnOs(OS.LINUX)
-    void mappingsDoNotGrowWithEachStepOfTheFile() throws Exception {
-        byte[] big = new byte[500_000];
-        for (int i = 0; i < 80; i++) {
-            store.put(key("key" + i), big);
-        }
-        Path file = directory.resolve("store").toRealPath();
-        assertThat(Files.size(file)).as("no more than is in use").isBetween(38L << 20, 48L << 20);
-        assertThat(mappings(file.toString())).isBetween(1L, 7L);
-
-        store.closeClean();
-        store = provider.open(file);
-
-        assertThat(mappings(file.toString())).isOne();
-        assertThat(store.get(key("key79"))).isEqualTo(big);
-    }
-
-    /** Mappings of the file in this process, deleted or not. */
-    private static long mappings(String file) throws IOException {
-        return Files.readAllLines(Path.of("/proc/self/maps")).stream()
-                .filter(line -> line.contains(file))
-                .count();
+        assertThat(Files.size(file)).isBetween(38L << 20, 44L << 20);
+        assertThat(Files.readString(Path.of("/proc/self/maps"))).containsOnlyOnce(file.toString());
+        store.close();
+        assertThat(Files.readString(Path.of("/proc/self/maps"))).doesNotContain(file.toString());
     }
 
     @Test
     void optionsAreChecked() {
-        assertThatIllegalArgumentException().isThrownBy(() -> new MapDbOptions(3 << 20, 0));
-        assertThatIllegalArgumentException().isThrownBy(() -> new MapDbOptions(1 << 19, 0));
-        assertThatIllegalArgumentException().isThrownBy(() -> new MapDbOptions(1 << 20, -1));
+        assertThatThrownBy(() -> new MapDbOptions(3 << 20, 0)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> new MapDbOptions(1 << 19, 0)).isInstanceOf(IllegalArgumentException.class);
+        assertThatThrownBy(() -> new MapDbOptions(1 << 20, -1)).isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -43,10 +44,11 @@ final class StoreDamageTest {
     void livesOnWhenTheFileIsCutWhileItIsMapped() throws IOException, InterruptedException {
         for (long seed = 0; seed < 20; seed++) {
             Path file = directory.resolve("cut" + seed);
-            ShardStore store = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)).create(file);
+            Map<String, byte[]> written = new TreeMap<>();
             for (int i = 0; i < 300; i++) {
-                store.put(bytes("key " + i), bytes("value " + i));
+                written.put("key " + i, bytes("value " + i));
             }
+            ShardStore store = MapDbStoreTest.write(file, written);
             try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
                 channel.truncate(1 << 20);
             }
@@ -64,7 +66,7 @@ final class StoreDamageTest {
                 reader.join();
             }
             assertThat(found).as("seed %d", seed).hasValue(0);
-            store.discard();
+            store.close();
         }
     }
 
@@ -73,32 +75,31 @@ final class StoreDamageTest {
         int noticed = 0;
         for (long seed = from; seed < to; seed++) {
             Path file = directory.resolve("store" + seed);
-            ShardStore store = new MapDbStoreProvider(new MapDbOptions(1 << 20, 0)).create(file);
-            try {
-                noticed += noticesDamage(store, file, seed) ? 1 : 0;
-            } finally {
-                store.discard();
-            }
+            noticed += noticesDamage(file, seed) ? 1 : 0;
+            Files.delete(file);
         }
         return noticed;
     }
 
-    private static boolean noticesDamage(ShardStore store, Path file, long seed) throws IOException {
+    private static boolean noticesDamage(Path file, long seed) throws IOException {
         Random random = new Random(seed);
         Map<String, byte[]> written = new TreeMap<>();
         for (int i = 0; i < 400; i++) {
             String key = "key " + random.nextInt(300);
             byte[] record = new byte[random.nextInt(20) == 0 ? 3_000 : random.nextInt(60)];
             random.nextBytes(record);
-            store.put(bytes(key), record);
+
             written.put(key, record);
         }
+        ShardStore store = MapDbStoreTest.write(file, written);
         changeBytes(file, random);
         boolean noticed = false;
         for (int i = 0; i < 310; i++) {
             noticed |= !reads(store, "key " + i, written.get("key " + i), seed);
         }
-        return !scans(store, written, seed) || noticed;
+        noticed |= !scans(store, written, seed);
+        store.close();
+        return noticed;
     }
 
     /** One bit, a few bytes, or a page of zeros, where the file is in use. */
@@ -107,7 +108,7 @@ final class StoreDamageTest {
             int length = random.nextInt(3) == 0 ? 4_096 : 1 + random.nextInt(8);
             ByteBuffer bytes = ByteBuffer.allocate(length);
             // Pages of 1 MiB: the first begins with the index of all records, the records come after it.
-            long at = random.nextInt(4) == 0 ? random.nextInt(4_000) : (1 << 20) + random.nextInt(100_000);
+            long at = random.nextInt(4) == 0 ? random.nextInt(4_000) : (1 << 20) + random.nextInt(60_000);
             int read = channel.read(bytes, at);
             assertThat(read).isEqualTo(length);
             byte[] array = bytes.array();

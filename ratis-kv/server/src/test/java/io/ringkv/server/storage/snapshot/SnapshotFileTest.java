@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ringkv.server.shard.ChangeSet;
 import io.ringkv.server.shard.Digest;
-import io.ringkv.server.storage.MemoryStoreProvider;
-import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.buffer.WriteBuffer;
 import io.ringkv.server.storage.snapshot.SnapshotSample.Rebuilt;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -93,7 +92,7 @@ class SnapshotFileTest {
     void changesReplaceTheBaseAndEveryDamagedByteIsDetected() throws Exception {
         SnapshotSample sample = new SnapshotSample(5, 12, 3, 20);
         NavigableMap<byte[], byte[]> base = new TreeMap<>(sample.records);
-        ShardStore changes = new MemoryStoreProvider().create(directory.resolve("changes"));
+        WriteBuffer changes = new WriteBuffer(bytes -> true);
         Map.Entry<byte[], byte[]> added = base.pollFirstEntry();
         changes.put(added.getKey(), added.getValue());
         changes.put(base.firstKey(), base.put(base.firstKey(), new byte[] {1}));

@@ -16,8 +16,8 @@ import io.ringkv.server.shard.SessionCodec;
 import io.ringkv.server.shard.ShardMeta;
 import io.ringkv.server.shard.ShardState;
 import io.ringkv.server.shard.StoredResult;
-import io.ringkv.server.storage.MemoryStoreProvider;
 import io.ringkv.server.storage.ShardStore;
+import io.ringkv.server.storage.buffer.WriteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -89,7 +89,7 @@ public final class SnapshotSample {
     }
 
     ShardStore.StoreCursor cursor() {
-        ShardStore store = new MemoryStoreProvider().create(Path.of("unused"));
+        WriteBuffer store = new WriteBuffer(bytes -> true);
         records.forEach(store::put);
         return store.cursor(new byte[0]);
     }

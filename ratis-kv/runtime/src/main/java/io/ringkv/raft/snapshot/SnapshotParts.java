@@ -1,0 +1,67 @@
+package io.ringkv.raft.snapshot;
+
+import io.ringkv.common.file.DurableFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Further files of a snapshot, beside its main file and named {@code MAIN.ID.part}. Equal ids stand for equal contents.
+ *
+ * <p>Invariant: the parts are written, moved and sent before the main file and deleted after it, so a snapshot is complete if its main
+ * file exists.
+ */
+public final class SnapshotParts {
+    private static final Pattern NAME = Pattern.compile("(.+)(\\.[0-9a-f]{16}\\.part)");
+
+    private SnapshotParts() {}
+
+    /** The file of one part. */
+    public static Path of(Path main, long id) {
+        return Path.of(main + "." + HexFormat.of().toHexDigits(id) + ".part");
+    }
+
+    /** The main file that a part belongs to; null for any other file. */
+    static @Nullable Path mainOf(Path file) {
+        Matcher name = NAME.matcher(String.valueOf(file.getFileName()));
+        return name.matches() ? file.resolveSibling(name.group(1)) : null;
+    }
+
+    static List<Path> list(Path main) throws IOException {
+        return SnapshotDirectory.list(Objects.requireNonNull(main.getParent())).stream()
+                .filter(file -> main.equals(mainOf(file)))
+                .toList();
+    }
+
+    /** Moves a snapshot durably, in place of any that has the name. Calling it again completes a move to a new name. */
+    static void move(Path from, Path to) throws IOException {
+        Set<Path> surplus = new HashSet<>(Files.exists(to) ? list(to) : List.of());
+        for (Path part : list(from)) {
+            Path target = Path.of(to + part.toString().substring(from.toString().length()));
+            DurableFiles.move(part, target);
+            // Renaming does nothing if both names are links to one file.
+            surplus.add(part);
+            surplus.remove(target);
+        }
+        DurableFiles.move(from, to);
+        for (Path part : surplus) {
+            Files.deleteIfExists(part);
+        }
+    }
+
+    /** Deletes a snapshot, which need not be complete. */
+    public static void delete(Path main) throws IOException {
+        Files.deleteIfExists(main);
+        for (Path part : list(main)) {
+            Files.deleteIfExists(part);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package io.ringkv.server.storage.snapshot;
+
+import io.ringkv.server.log.ByteReader;
+import io.ringkv.server.log.ByteWriter;
+import io.ringkv.server.shard.Digest;
+import io.ringkv.server.shard.ShardState;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The section that makes a snapshot file a manifest: it names the tables that hold the records, and has what would otherwise be
+ * counted while the records are read.
+ *
+ * @param tables newest first
+ */
+public record TableList(Digest recordDigest, ShardState.InternalCounts counts, List<Name> tables) {
+    /**
+     * One table.
+     *
+     * @param number that of its file in the store's directory
+     * @param fingerprint a hash of its records
+     */
+    public record Name(long number, long fingerprint) {}
+
+    void encode(ByteWriter out) {
+        out.writeLong(recordDigest.high()).writeLong(recordDigest.low());
+        out.writeVarint(counts.records())
+                .writeVarint(counts.historyBytes())
+                .writeVarint(counts.indexEntries())
+                .writeVarint(counts.leases());
+        tables.forEach(table -> out.writeVarint(table.number).writeLong(table.fingerprint));
+    }
+
+    static TableList decode(ByteReader in) {
+        Digest digest = new Digest(in.readLong(), in.readLong());
+        ShardState.InternalCounts counts =
+                new ShardState.InternalCounts(in.readVarint(), in.readVarint(), in.readVarint(), in.readVarint());
+        List<Name> tables = new ArrayList<>();
+        while (in.remaining() > 0) {
+            tables.add(new Name(in.readVarint(), in.readLong()));
+        }
+        return new TableList(digest, counts, tables);
+    }
+}

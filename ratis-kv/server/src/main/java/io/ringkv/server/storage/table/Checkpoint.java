@@ -1,0 +1,54 @@
+package io.ringkv.server.storage.table;
+
+import io.ringkv.server.shard.Digest;
+import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.storage.StoreException;
+import io.ringkv.server.storage.snapshot.SnapshotContents;
+import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.snapshot.SnapshotWriter;
+import io.ringkv.server.storage.snapshot.StateDamagedException;
+import io.ringkv.server.storage.snapshot.TableList;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+
+/** All of a state but its records, at one log position. With the names of tables, it is a manifest. Immutable. */
+public record Checkpoint(SnapshotContents contents, Digest recordDigest, ShardState.InternalCounts counts) {
+    /** Captures the state of a shard that has been created. */
+    public static Checkpoint of(ShardState state, Position position, byte[] configuration) {
+        ShardMeta meta = Objects.requireNonNull(state.meta());
+        return new Checkpoint(
+                new SnapshotContents(
+                        SnapshotHeader.of(meta, position),
+                        meta,
+                        state.sessions().freeze(),
+                        configuration,
+                        state.keys(),
+                        state.dataBytes(),
+                        state.digest()),
+                state.recordDigest(),
+                state.internalCounts());
+    }
+
+    public Position position() {
+        return contents.header().position();
+    }
+
+    /** Replaces the file atomically and durably. */
+    void write(List<Table> tables, Path file) throws IOException {
+        try {
+            new SnapshotWriter(contents, () -> false)
+                    .write(
+                            new TableList(
+                                    recordDigest,
+                                    counts,
+                                    tables.stream().map(Table::name).toList()),
+                            file);
+        } catch (StateDamagedException e) {
+            throw new StoreException(String.valueOf(e.getMessage()), e);
+        }
+    }
+}

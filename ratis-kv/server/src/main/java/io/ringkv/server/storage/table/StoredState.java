@@ -1,0 +1,108 @@
+package io.ringkv.server.storage.table;
+
+import io.ringkv.server.log.ByteReader;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.SessionCodec;
+import io.ringkv.server.shard.ShardMeta;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
+import io.ringkv.server.storage.snapshot.SnapshotHeader;
+import io.ringkv.server.storage.snapshot.SnapshotReader;
+import io.ringkv.server.storage.snapshot.SnapshotVisitor;
+import io.ringkv.server.storage.snapshot.TableList;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/** The state in a snapshot or manifest, checked against its digest. Of a manifest, only the file itself has been read. */
+public final class StoredState {
+    private final ShardState state = new ShardState();
+    private final SnapshotHeader header;
+    private byte[] configuration = {};
+    private @Nullable TableList tables;
+
+    /** @param records takes the records that are in the file, in order */
+    public StoredState(Path file, BiConsumer<byte[], byte[]> records) throws IOException {
+        try (SnapshotReader reader = SnapshotReader.open(file)) {
+            header = reader.header();
+            reader.readAll(new Visitor(records));
+            if (tables != null) {
+                state.restoreRecords(tables.recordDigest(), reader.keys(), reader.dataBytes());
+                state.restoreInternalCounts(tables.counts());
+            }
+            if (!reader.digest().equals(state.digest()) || reader.dataBytes() != state.dataBytes()) {
+                throw new SnapshotCorruptException(
+                        file, "its contents have the digest " + state.digest() + ", not " + reader.digest());
+            }
+        }
+    }
+
+    public SnapshotHeader header() {
+        return header;
+    }
+
+    public ShardState state() {
+        return state;
+    }
+
+    /** The Raft configuration, opaque; empty if the file has none. */
+    public byte[] configuration() {
+        return configuration;
+    }
+
+    /** The tables that hold the records, newest first; none if the file holds them. */
+    public List<TableList.Name> tables() {
+        return tables == null ? List.of() : tables.tables();
+    }
+
+    public Checkpoint checkpoint() {
+        return Checkpoint.of(state, header.position(), configuration);
+    }
+
+    /** Restores the part of a manifest's state that is an index of records. */
+    public void index(Layers layers) {
+        if (tables != null) {
+            StoreCursor cursor = layers.cursor(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.META + 1});
+            while (cursor.next()) {
+                state.cache(cursor.key(), cursor.record(), true);
+            }
+        }
+    }
+
+    private final class Visitor implements SnapshotVisitor {
+        private final BiConsumer<byte[], byte[]> records;
+
+        Visitor(BiConsumer<byte[], byte[]> records) {
+            this.records = records;
+        }
+
+        @Override
+        public void meta(ShardMeta meta) {
+            state.setMeta(meta);
+        }
+
+        @Override
+        public void configuration(byte[] bytes) {
+            configuration = bytes;
+        }
+
+        @Override
+        public void session(ByteReader session) {
+            SessionCodec.decode(session, state.sessions());
+        }
+
+        @Override
+        public void record(byte[] key, byte[] record) {
+            state.countRecord(key, null, record);
+            records.accept(key, record);
+        }
+
+        @Override
+        public void tables(TableList list) {
+            tables = list;
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.ringkv.server.storage.table;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+
+import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.InternalKey;
+import io.ringkv.server.shard.Position;
+import io.ringkv.server.shard.ShardFixture;
+import io.ringkv.server.shard.ShardState;
+import io.ringkv.server.storage.MemoryStoreProvider;
+import io.ringkv.server.storage.ReadCache;
+import io.ringkv.server.storage.ShardStore.StoreCursor;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Invariant: buffers and tables read as one map at every step, and merges bound their number and size. */
+class LayeredStoreTest {
+    private static final int KEYS = 20_000;
+
+    @Test
+    void readsAsOneMapWhileItGrowsIsOverwrittenAndShrinks(@TempDir Path directory) throws IOException {
+        AtomicLong heap = new AtomicLong();
+        LayeredStore store = new LayeredStore(
+                new TableFiles(directory, new MemoryStoreProvider(), new ReadCache(64, 4, 1 << 20)),
+                heap::addAndGet,
+                Runnable::run);
+        ShardState state = ShardFixture.created().state();
+        NavigableMap<byte[], byte[]> model = new TreeMap<>(Arrays::compareUnsigned);
+        Random random = new Random(1);
+        int mostTables = 0;
+        for (int round = 1; round <= 45; round++) {
+            byte[] value = new byte[4_000 + round];
+            for (int write = 0; write < (round > 40 ? KEYS : 700); write++) {
+                byte[] key = key(random.nextInt(KEYS));
+                byte[] record = round > 40 || random.nextInt(5) == 0 ? null : value;
+                assertArrayEquals(model.get(key), store.get(key));
+                state.countRecord(key, record == null ? model.remove(key) : model.put(key, record), record);
+                store.put(key, record == null ? ChangeSet.tombstone() : record);
+            }
+            store.freeze();
+            try (Layers earlier = store.acquire()) {
+                store.flush(Checkpoint.of(state, new Position(1, round), new byte[0]), random.nextBoolean());
+                store.merge(false, bytes -> {});
+                assertReads(earlier, model);
+            }
+            try (Layers layers = store.acquire()) {
+                assertReads(layers, model);
+                mostTables = Math.max(mostTables, layers.tables.size());
+                assertThat(MergePolicy.Size.of(layers.sizes()).bytes())
+                        .isLessThan(state.dataBytes() * 3 / 2 + (9 << 20));
+            }
+        }
+        store.close();
+
+        assertThat(mostTables).isEqualTo(MergePolicy.TABLES_MAX);
+        assertThat(heap).hasValue(0);
+        assertThat(store.tryAcquire()).isNull();
+    }
+
+    private static byte[] key(int number) {
+        return InternalKey.data(InternalKey.number(number));
+    }
+
+    private static void assertReads(Layers layers, NavigableMap<byte[], byte[]> model) {
+        StoreCursor cursor = layers.cursor(key(100), key(300));
+        model.subMap(key(100), key(300)).forEach((key, record) -> {
+            assertArrayEquals(key, cursor.next() ? cursor.key() : null);
+            assertArrayEquals(record, cursor.record());
+        });
+        assertThat(cursor.next()).isFalse();
+        IntStream.range(0, 100).mapToObj(LayeredStoreTest::key).forEach(key -> {
+            byte[] onHeap = layers.onHeap(key);
+            if (onHeap != null) {
+                assertArrayEquals(model.getOrDefault(key, ChangeSet.tombstone()), onHeap);
+            }
+            assertArrayEquals(model.get(key), layers.get(key));
+        });
+    }
+}
