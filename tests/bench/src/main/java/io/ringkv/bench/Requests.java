@@ -2,7 +2,6 @@ package io.ringkv.bench;
 
 import io.ringkv.cli.bench.ProcessCpu;
 import java.io.BufferedReader;
-import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -19,7 +18,7 @@ final class Requests {
 
     /** One system's turn in a round. */
     interface Turn {
-        void run(List<String> words, ProcessCpu others) throws IOException, InterruptedException;
+        void run(List<String> words, ProcessCpu others) throws Exception;
     }
 
     /** Reserves standard output for replies. */
@@ -37,7 +36,7 @@ final class Requests {
      *
      * @param firstPid the position in a line from which its words are the processes of the other systems
      */
-    void serve(int firstPid, Turn turn) throws IOException, InterruptedException {
+    void serve(int firstPid, Turn turn) throws Exception {
         replies.println("done");
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = requests.readLine(); line != null; line = requests.readLine()) {

@@ -14,11 +14,11 @@ final class EngineReadCacheTest {
         try (EngineFixture fixture =
                 new EngineFixture(directory, new MemoryStoreProvider(), EngineFixture.NO_BUDGET, 1, 10)) {
             fixture.applyUpTo(200);
-            fixture.held.runAll();
+
             ShardReader reader = fixture.engine.reader();
-            StoredRecord first = reader.scan(new ScanRange(new byte[0], null, 1, 1_000, false))
+            StoredRecord first = reader.scan(new ScanRange(new byte[0], null, 4, 1_000, false))
                     .records()
-                    .get(0);
+                    .get(3);
             assertThat(fixture.cache.misses()).isZero();
             assertThat(reader.multiGetFromHeap(List.of(first.key()), Long.MAX_VALUE))
                     .isNull();

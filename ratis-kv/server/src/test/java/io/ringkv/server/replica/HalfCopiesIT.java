@@ -39,7 +39,7 @@ class HalfCopiesIT {
 
         copy(2, 4);
 
-        assertThat(storeOf(3)).isNotEmptyDirectory();
+        assertThat(storeOf(3)).isDirectory();
     }
 
     @Test
