@@ -289,7 +289,7 @@
 
 # Up to this size of a shard, its snapshots are copies, from which a server can rebuild a damaged
 # store by itself. The snapshots of a larger shard share the files of the store, unless the shard
-# has only one replica.
+# has fewer than three replicas.
 # Too small: damage is repaired over the network
 # Too large: snapshots take more disk space and bandwidth
 # Value: a size such as 64KiB or 4MiB, 0B to 1TiB

@@ -4,6 +4,7 @@ import io.ringkv.common.id.GroupId;
 import io.ringkv.common.time.NanoClock;
 import io.ringkv.raft.snapshot.OutgoingSnapshots;
 import io.ringkv.raft.snapshot.SnapshotDirectory;
+import io.ringkv.raft.snapshot.SnapshotParts;
 import io.ringkv.raft.storage.AckStateFile;
 import io.ringkv.raft.storage.GroupDirectory;
 import io.ringkv.raft.workaround.LeaderStartCheck;
@@ -115,7 +116,7 @@ public abstract class RatisStateMachine extends BaseStateMachine {
      * that takes longer than a leader of the first release waits, and loading detects damage too.
      */
     final void checkReceived(SnapshotDirectory.Snapshot snapshot, boolean hasState) throws IOException {
-        if (hasState || snapshot.file().toFile().length() <= CHECKED_BYTES_MAX) {
+        if (hasState || SnapshotParts.totalBytes(snapshot.file()) <= CHECKED_BYTES_MAX) {
             checkSnapshot(snapshot);
         }
     }

@@ -41,7 +41,7 @@ public record BenchData(int keys, int keyBytes, int valueBytes) {
     }
 
     /** Some value; different random numbers give different ones, as far as the length allows. */
-    Bytes value(long random) {
+    public Bytes value(long random) {
         byte[] value = new byte[valueBytes];
         byte[] word = ByteBuffer.allocate(Long.BYTES).putLong(random).array();
         for (int i = 0; i < valueBytes; i++) {

@@ -41,6 +41,12 @@ public final class SnapshotParts {
                 .toList();
     }
 
+    /** The size of all files of a snapshot. */
+    public static long totalBytes(Path main) throws IOException {
+        return Files.size(main)
+                + list(main).stream().mapToLong(part -> part.toFile().length()).sum();
+    }
+
     /** Moves a snapshot durably, in place of any that has the name. Calling it again completes a move to a new name. */
     static void move(Path from, Path to) throws IOException {
         Set<Path> surplus = new HashSet<>(Files.exists(to) ? list(to) : List.of());

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Compacts the replicas of a server, one at a time on its own thread: those that {@link CompactionPolicy} selects, and
- * those that an operator names. Thread-safe.
+ * those that an operator names. It also starts their scrubs. Thread-safe.
  */
 public final class Compactor implements AutoCloseable {
     /** How often a server measures its replicas. */
@@ -38,6 +38,11 @@ public final class Compactor implements AutoCloseable {
 
     private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
     private static final long END_SECONDS = 5;
+
+    /** Damage in data that nobody reads must be found while the other replicas are intact. About a day. */
+    private static final int CHECKS_PER_SCRUB = 8_640;
+
+    private long checks;
 
     /** The size of a replica's files before and after its compaction. */
     public record Result(long bytesBefore, long bytesAfter) {}
@@ -83,7 +88,12 @@ public final class Compactor implements AutoCloseable {
     }
 
     private void check() {
+        checks++;
         for (ShardReplica each : host.replicas()) {
+            ShardStateMachine machine = each instanceof HostedReplica hosted ? hosted.machine() : null;
+            if (machine != null && (checks + System.identityHashCode(each)) % CHECKS_PER_SCRUB == 0) {
+                machine.engine().scrub();
+            }
             if (each instanceof HostedReplica replica
                     && replica.meta() != null
                     && policy(replica).isDue(usage(replica))) {

@@ -1,5 +1,6 @@
 package io.ringkv.server.engine;
 
+import com.google.common.base.Stopwatch;
 import io.ringkv.common.id.ShardId;
 import io.ringkv.server.engine.ReplicaEngines.Identity;
 import io.ringkv.server.engine.ReplicaEngines.Services;
@@ -18,6 +19,7 @@ import io.ringkv.server.storage.table.LayeredStore;
 import io.ringkv.server.storage.table.StoredState;
 import io.ringkv.server.storage.table.TableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CancellationException;
@@ -56,7 +58,7 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     private @Nullable ChangedKeys tracked;
     private volatile boolean paused;
     private volatile boolean closed;
-    private volatile boolean heldUp;
+    private volatile @Nullable Stopwatch heldUp;
 
     /** @param stored the state of the store; null if it is empty */
     ReplicaEngine(
@@ -100,9 +102,9 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
     @Override
     public @Nullable EntryOutcome apply(Position position, byte[] entry) throws EngineFailedException {
         if (services.budget().isFull(upkeep)) {
-            heldUp = true;
+            heldUp = Stopwatch.createStarted();
             services.budget().makeRoom(upkeep);
-            heldUp = false;
+            heldUp = null;
         }
         services.budget().flushEarly(upkeep, services::executeIfRunning);
         lock.lock();
@@ -185,7 +187,13 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
 
     @Override
     public boolean isHeldUp() {
-        return heldUp;
+        Stopwatch waiting = heldUp;
+        return waiting != null && waiting.elapsed().toSeconds() > 0;
+    }
+
+    @Override
+    public void scrub() {
+        upkeep.queueScrub();
     }
 
     @Override
@@ -298,7 +306,10 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
                         upkeep.flush(false, Checkpoint::position));
             } catch (CancellationException | StoreException unwanted) {
                 upkeep.close();
-                files.retain(List.of());
+                EngineFailure failed = failure.get();
+                if (paused || failed == null || !failed.leavesStoreIntact()) {
+                    files.retain(List.of());
+                }
             } finally {
                 upkeep.close();
             }
@@ -345,8 +356,9 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
      * @param reason human-readable description
      * @param isDamage whether the store or its disk is at fault rather than the log, so that rebuilding the state from
      *     snapshot and log would fix it
+     * @param leavesStoreIntact whether only a new file could not be written
      */
-    private record EngineFailure(String reason, boolean isDamage) {
+    private record EngineFailure(String reason, boolean isDamage, boolean leavesStoreIntact) {
 
         /** Classifies an unexpected error. MapDB reports corruption through both exceptions and errors. */
         static EngineFailure of(ShardId shard, Position position, Throwable cause) {
@@ -359,7 +371,10 @@ final class ReplicaEngine implements ShardEngine, StoreUpkeep.Owner {
                         || each instanceof AssertionError
                         || each instanceof InternalError;
             }
-            return new EngineFailure("shard " + shard + " stopped at " + position + ": " + text, isDamage);
+            return new EngineFailure(
+                    "shard " + shard + " stopped at " + position + ": " + text,
+                    isDamage,
+                    cause instanceof IOException || cause instanceof UncheckedIOException);
         }
     }
 }

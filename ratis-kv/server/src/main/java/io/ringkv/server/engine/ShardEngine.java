@@ -69,11 +69,14 @@ public interface ShardEngine extends AutoCloseable {
     /** Has the next snapshot hold all records in one file, which also verifies them. May be called from any thread. */
     default void copyNextSnapshot() {}
 
+    /** Has all tables verified in the background. The engine fails if one is damaged. May be called from any thread. */
+    default void scrub() {}
+
     /** Cancels the running snapshot, leaving no file. Never blocks; may be called from any thread. */
     default void giveUpSnapshot() {}
 
     /**
-     * Whether applying is blocked until a write buffer has been flushed.
+     * Whether applying has been waiting for a flush for more than a second.
      * May be called from any thread.
      */
     default boolean isHeldUp() {

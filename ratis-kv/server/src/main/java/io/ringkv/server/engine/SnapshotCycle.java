@@ -37,6 +37,8 @@ final class SnapshotCycle {
         task = null;
         if (earlier != null && !isCancelled) {
             return resultOf(earlier);
+        } else if (earlier != null) {
+            reportDamage(earlier.result.handle((file, cause) -> cause).join());
         }
         ShardMeta meta = state.meta();
         if (meta == null) {
@@ -46,21 +48,18 @@ final class SnapshotCycle {
         boolean links = !mustCopy
                 && meta.level() >= FeatureLevel.LINKED_SNAPSHOTS
                 && bytes > services.settings().copyBytesMax();
-        // A copy that the disk has no room for must not prevent all later snapshots.
-        boolean wasAsked = mustCopy;
-        mustCopy = false;
+
         if (services.permit().tryTake(links ? store.bufferedBytes() : bytes)) {
             task = new SnapshotTask(store, outbox, links, services.permit(), shrinkRequest);
             shrinkRequest = null;
             isCancelled = false;
+            mustCopy = false;
             try {
                 services.background().execute(task);
             } catch (RejectedExecutionException | OutOfMemoryError e) {
                 // The process is shutting down, or there is currently no memory for a thread.
                 cancel();
             }
-        } else {
-            mustCopy = wasAsked;
         }
         return null;
     }

@@ -91,12 +91,20 @@ final class StoreUpkeep {
     void freeBuffers(BooleanSupplier isNeeded, boolean isUrgent) {
         flushing.lock();
         try {
+            store.dropFlushed();
             if (isNeeded.getAsBoolean() && bufferedBytes() > 0 && (isUrgent || !hasFailed)) {
                 attempt("flush", isUrgent, () -> flush(false, checkpoint -> true));
             }
         } finally {
             flushing.unlock();
         }
+    }
+
+    void queueScrub() {
+        merges.execute(() -> attempt("scrub", false, () -> {
+            store.scrub();
+            return true;
+        }));
     }
 
     private void queueMerge() {

@@ -244,7 +244,7 @@ public final class ServerSettings {
                     "snapshot.copy-max",
                     SettingTypes.size(new ByteSize(0), new ByteSize(1L << 40)),
                     new ByteSize(EngineSettings.DEFAULTS.copyBytesMax()),
-                    "Up to this size of a shard, its snapshots are copies, from which a server can rebuild a damaged store by itself. The snapshots of a larger shard share the files of the store, unless the shard has only one replica.")
+                    "Up to this size of a shard, its snapshots are copies, from which a server can rebuild a damaged store by itself. The snapshots of a larger shard share the files of the store, unless the shard has fewer than three replicas.")
             .withEffects("damage is repaired over the network", "snapshots take more disk space and bandwidth");
     static final Setting<ByteSize> SNAPSHOT_TRANSFER_RATE = Setting.of(
                     "snapshot.transfer-rate",

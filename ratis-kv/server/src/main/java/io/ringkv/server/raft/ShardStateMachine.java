@@ -37,8 +37,8 @@ public final class ShardStateMachine extends LogStateMachine {
         /** Called before an entry of this feature level is applied or such a snapshot accepted. May block on the disk. */
         void requireLevel(int level);
 
-        /** Whether the shard has no other replica. */
-        boolean isOnlyVoter();
+        /** Whether the shard would lose its majority with this replica. */
+        boolean needsEveryVoter();
 
         /** This replica has failed and serves no more. */
         void failed(String reason);
@@ -113,8 +113,8 @@ public final class ShardStateMachine extends LogStateMachine {
 
     @Override
     protected @Nullable FinishedSnapshot pollSnapshot() throws IOException, EngineFailedException {
-        if (events.isOnlyVoter()) {
-            // No other replica could repair a table that the store and its snapshots share.
+        if (events.needsEveryVoter()) {
+            // The shard could not repair a table that the store and its snapshots share.
             engine().copyNextSnapshot();
         }
         SnapshotFile finished = engine().pollSnapshot(opened.outbox());
@@ -139,7 +139,7 @@ public final class ShardStateMachine extends LogStateMachine {
             opened.verify(snapshot);
         } catch (IOException e) {
             // The store may share the damaged table, and linking it again would not notice.
-            engine().copyNextSnapshot();
+            engine().scrub();
             throw e;
         }
     }

@@ -364,9 +364,9 @@ public final class ReplicaOpener {
         }
 
         @Override
-        public boolean isOnlyVoter() {
+        public boolean needsEveryVoter() {
             RaftDivision division = replica.raftDivision();
-            return division == null || division.state().voters().size() == 1;
+            return division == null || division.state().voters().size() < 3;
         }
 
         @Override

@@ -184,7 +184,7 @@ class EngineSnapshotTest {
             });
             new Thread(applied).start();
             Await.until(stores.newStores::hasQueuedThreads);
-            assertThat(fixture.engine.isHeldUp()).isTrue();
+            Await.until(fixture.engine::isHeldUp);
 
             stores.newStores.release(1_000);
             applied.get();
@@ -216,8 +216,9 @@ class EngineSnapshotTest {
             }
             assertThatThrownBy(() -> fixture.engines.verify(EngineFixture.SHARD, 1, linked))
                     .isInstanceOf(SnapshotCorruptException.class);
-            fixture.engine.copyNextSnapshot();
-            assertThatThrownBy(fixture::snapshot).hasMessageContaining("STORE_CORRUPT");
+            fixture.engine.scrub();
+            fixture.held.runAll();
+            assertThat(fixture.engine.failure()).contains("STORE_CORRUPT");
             assertThat(fixture.engine.isDamaged()).isTrue();
             fixture.engine.close();
             assertThat(fixture.store).isEmptyDirectory();

@@ -2,10 +2,12 @@ package io.ringkv.testing.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.ringkv.app.CommandCall;
 import io.ringkv.client.Bytes;
 import io.ringkv.client.GetResult;
 import io.ringkv.client.RingKvClient;
 import io.ringkv.rpc.ReplicaReport;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -14,13 +16,15 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The store of a leader is damaged on disk while it serves: nobody is given anything wrong, and the replica is rebuilt. */
 final class DamagedStoreIT {
@@ -30,11 +34,14 @@ final class DamagedStoreIT {
     @TempDir
     private Path directory;
 
-    @Test
-    void servesNothingDamagedAndMendsItself() throws IOException {
+    /** A table that the snapshots share must come from another replica, in a snapshot of several files. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void servesNothingDamagedAndMendsItself(boolean isShared) throws IOException {
         EmbeddedClusterOptions options = EmbeddedClusterOptions.ofServers(3)
                 .withManagers(1)
                 .withShards(1)
+                .withServerSetting("snapshot.copy-max", "0B")
                 .withDirectory(directory);
         try (EmbeddedCluster cluster = EmbeddedCluster.start(options)) {
             RingKvClient client = cluster.client();
@@ -42,6 +49,11 @@ final class DamagedStoreIT {
                     .mapToObj(i -> client.put(key(i), value(i), LongTimeouts.WRITE))
                     .toList()
                     .forEach(CompletableFuture::join);
+            if (isShared) {
+                ByteArrayOutputStream said = new ByteArrayOutputStream();
+                assertThat(CommandCall.run(said, said, Map.of(), "compact", "--endpoints", cluster.endpoints()))
+                        .isZero();
+            }
             // A clean stop moves the records from the write buffer to the store.
             for (String server : List.copyOf(cluster.runningServers())) {
                 cluster.stop(server);
@@ -63,9 +75,10 @@ final class DamagedStoreIT {
                     WAIT,
                     () -> {
                         List<ReplicaReport> replicas = cluster.runningServers().stream()
-                                .map(server -> replica(cluster, server))
+                                .flatMap(server -> cluster.server(server).replicas().reports().stream())
                                 .toList();
-                        return replicas.stream()
+                        return replicas.size() == 3
+                                && replicas.stream()
                                                 .map(ReplicaReport::getStateDigest)
                                                 .distinct()
                                                 .count()
@@ -74,6 +87,8 @@ final class DamagedStoreIT {
                                         .allMatch(each -> each.getFailure().isEmpty());
                     },
                     () -> "three equal replicas");
+            assertThat(Files.exists(directory.resolve(leader).resolve("quarantine")))
+                    .isEqualTo(isShared);
         }
     }
 
@@ -82,10 +97,6 @@ final class DamagedStoreIT {
                 .filter(server ->
                         cluster.server(server).replicas().reports().stream().anyMatch(ReplicaReport::getLeaderReady))
                 .findFirst();
-    }
-
-    private static ReplicaReport replica(EmbeddedCluster cluster, String server) {
-        return cluster.server(server).replicas().reports().get(0);
     }
 
     /** Many bytes of the file, all over what is in use of it. */

@@ -73,6 +73,11 @@ class ForwardingEngine implements ShardEngine {
     }
 
     @Override
+    public void copyNextSnapshot() {
+        real.copyNextSnapshot();
+    }
+
+    @Override
     public List<Long> idleSessions(long shardTimeMillis, int limit) {
         return real.idleSessions(shardTimeMillis, limit);
     }

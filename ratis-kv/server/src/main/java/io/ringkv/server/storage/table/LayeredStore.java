@@ -1,6 +1,7 @@
 package io.ringkv.server.storage.table;
 
 import io.ringkv.server.shard.ChangeSet;
+import io.ringkv.server.shard.DigestSum;
 import io.ringkv.server.shard.RecordSource;
 import io.ringkv.server.storage.ShardStore.StoreCursor;
 import io.ringkv.server.storage.StoreException;
@@ -9,6 +10,7 @@ import io.ringkv.server.storage.buffer.WriteBuffer;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -273,10 +275,10 @@ public final class LayeredStore implements RecordSource {
                     hasManifest = true;
                 }
             } catch (IOException | RuntimeException e) {
-                // Either manifest may be on the disk now, so the store cannot go on.
+                // Either manifest may be on the disk now. Both are valid, and opening the store again deletes the
+                // surplus tables.
                 written.forEach(table -> table.store.close());
-                mergesStopped = true;
-                throw new StoreException("Writing the manifest failed: " + e.getMessage(), e);
+                throw e instanceof IOException cause ? new UncheckedIOException(cause) : (RuntimeException) e;
             }
             exchange(old -> new Layers(old.buffers, old.flushed, tables, background));
             for (Table table : replaced) {
@@ -293,6 +295,28 @@ public final class LayeredStore implements RecordSource {
             }
             checkpoint.write(layers.tables, snapshot);
         }
+    }
+
+    /** Reads all tables, and throws {@link StoreException} if one is damaged. */
+    public void scrub() {
+        try (Layers current = acquireTables()) {
+            for (Table table : current.tables) {
+                DigestSum digest = new DigestSum();
+                for (StoreCursor cursor = table.store.cursor(FIRST); cursor.next(); ) {
+                    if (mergesStopped) {
+                        return;
+                    }
+                    digest.add(cursor.key(), cursor.record());
+                }
+                Table.requireDigest(digest, table.digest);
+            }
+        }
+    }
+
+    /** Frees the buffer that the last flush has kept. Not while a flush is running. */
+    public void dropFlushed() {
+        charge(-bytesOf(layers.flushed));
+        exchange(old -> new Layers(old.buffers, null, old.tables, background));
     }
 
     /** Cancels the running merge and all later ones. */

@@ -12,6 +12,8 @@ import io.ringkv.server.storage.buffer.MergedCursor;
 import io.ringkv.server.storage.snapshot.SnapshotCorruptException;
 import io.ringkv.server.storage.snapshot.TableList;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -102,7 +104,9 @@ public final class TableFiles {
         } catch (NoSuchFileException e) {
             throw new StoreException("The table " + existing + " cannot be linked as " + link, e);
         } catch (FileSystemException | UnsupportedOperationException noHardLinks) {
-            Files.copy(existing, link);
+            try (InputStream contents = Files.newInputStream(existing)) {
+                Files.copy(contents, link);
+            }
             DurableFiles.forceTree(link);
         }
     }
@@ -128,6 +132,10 @@ public final class TableFiles {
                 Table.requireDigest(digest, stored.state().recordDigest());
             }
         } catch (StoreException e) {
+            // A mapping reports a read error like damage, but the error may pass.
+            for (Table table : tables) {
+                Files.copy(partOf(snapshot, table.name()), OutputStream.nullOutputStream());
+            }
             throw new SnapshotCorruptException(snapshot, String.valueOf(e.getMessage()));
         } finally {
             tables.forEach(table -> table.store.close());
