@@ -65,10 +65,14 @@ public final class StoredState {
     /** Restores the part of a manifest's state that is an index of records. */
     public void index(Layers layers) {
         if (tables != null) {
-            StoreCursor cursor = layers.cursor(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.META + 1});
-            while (cursor.next()) {
-                state.cache(cursor.key(), cursor.record(), true);
-            }
+            index(layers.cursor(new byte[] {InternalKey.INTENT}, new byte[] {InternalKey.META + 1}));
+            index(layers.cursor(new byte[] {InternalKey.LEASE}, new byte[] {InternalKey.LEASE + 1}));
+        }
+    }
+
+    private void index(StoreCursor cursor) {
+        while (cursor.next()) {
+            state.cache(cursor.key(), cursor.record(), true);
         }
     }
 
