@@ -128,7 +128,7 @@ public abstract class ProcessCommand extends RingKvTask {
         CompletableFuture<Void> unused = process.failure().thenAccept(reason -> {
             console.warn(String.valueOf(reason.getMessage()));
             if (reason.code() == ErrorCode.DATA_DIRECTORY_LOST) {
-                // Closing would write the ledger and the clean markers into whatever is at the path now.
+                // Closing would write the ledger and the manifests into whatever is at the path now.
                 Runtime.getRuntime().halt(reason.code().exitCode().value());
             }
             end.complete(reason.code().exitCode().value());

@@ -8,7 +8,7 @@ import io.ringkv.server.log.MalformedBytesException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes and decodes a session with its results, for snapshots and clean markers. See docs/internals/formats.md. */
+/** Encodes and decodes a session with its results, for snapshots and manifests. See docs/internals/formats.md. */
 public final class SessionCodec {
 
     /** A guess that saves growing the buffer; any result fits. */

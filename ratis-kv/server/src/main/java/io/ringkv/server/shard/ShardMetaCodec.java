@@ -9,7 +9,7 @@ import io.ringkv.server.log.ByteWriter;
 import io.ringkv.server.log.MalformedBytesException;
 import java.util.UUID;
 
-/** Encodes and decodes {@link ShardMeta} for snapshots, clean markers and the digest. See docs/internals/formats.md. */
+/** Encodes and decodes {@link ShardMeta} for snapshots, manifests and the digest. See docs/internals/formats.md. */
 public final class ShardMetaCodec {
 
     private static final int LAYOUT = 1;

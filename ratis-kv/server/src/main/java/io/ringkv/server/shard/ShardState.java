@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All replicated state of a shard except the records, which are in a store. Changed by {@link ShardApplier}, and while
- * it is loaded from a snapshot or clean marker. Not thread-safe.
+ * it is loaded from a snapshot or manifest. Not thread-safe.
  */
 public final class ShardState {
 

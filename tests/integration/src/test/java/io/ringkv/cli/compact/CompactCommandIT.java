@@ -31,7 +31,7 @@ final class CompactCommandIT {
                 EmbeddedClusterOptions.ofServers(3).withManagers(1).withShards(2))) {
             RingKvClient client = cluster.client();
             for (int key = 0; key < KEYS; key++) {
-                client.put(Bytes.utf8("key" + key), Bytes.utf8("v".repeat(200_000)), LongTimeouts.WRITE)
+                client.put(Bytes.utf8("key" + key), Bytes.utf8("v".repeat(600_000)), LongTimeouts.WRITE)
                         .join();
                 client.delete(Bytes.utf8("key" + key), LongTimeouts.WRITE).join();
             }

@@ -87,8 +87,8 @@ final class DamagedStoreIT {
                                         .allMatch(each -> each.getFailure().isEmpty());
                     },
                     () -> "three equal replicas");
-            assertThat(Files.exists(directory.resolve(leader).resolve("quarantine")))
-                    .isEqualTo(isShared);
+            assertThat(directory.resolve(leader).resolve("quarantine").toFile().list())
+                    .hasSize(isShared ? 1 : 0);
         }
     }
 
